@@ -117,7 +117,7 @@ def comparison(screen: TerminalProgram, target: Path) -> None:
         screen.press(key)
         time.sleep(0.7)
     screen.press("c")
-    screen.wait_shows("throughput req/s")
+    screen.wait_shows("by latency")
     time.sleep(2.0)
     picture(screen, target)
     screen.press(ESCAPE)

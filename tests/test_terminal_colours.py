@@ -15,7 +15,7 @@ ESCAPE = re.compile(r"\x1b\[[\d;]*m")
 
 
 @pytest.mark.parametrize(
-    ("words", "painted"), [(["runs"], "\x1b[2mrun  "), (["compare", "old..new"], "\x1b[1;31m✗ overall: worse")]
+    ("words", "painted"), [(["runs"], "\x1b[2mrun  "), (["compare", "old..new"], "\x1b[1;31m✗ worse: ")]
 )
 def test_a_terminal_gets_the_text_of_a_pipe_in_colour(words, painted, tmp_path, capsys, monkeypatch):
     for label, seeds, tail in (("old", range(5), 1.0), ("new", range(10, 15), 1.3)):

@@ -52,8 +52,15 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
     return "\n\n".join(texts)
 
 
-def session_text(page: ResultPage, details_in: str, terminal: Terminal) -> str:
-    return with_verdict_in_view(_render([page.brief(details_in)], terminal), page, terminal)
+def session_text(page: ResultPage, details_in: str, terminal: Terminal, comparison: ResultPage | None = None) -> str:
+    """Render a session's page. The ``comparison`` of its last suite comes first, unless the session has failed."""
+    pages = [page.brief(details_in)]
+    if comparison is not None:
+        pages.insert(1 if page.head.badge.tone == "bad" else 0, comparison)
+    text = _render(pages, terminal)
+    if comparison is not None:
+        text = with_verdict_in_view(text, comparison, terminal)
+    return with_verdict_in_view(text, page, terminal)
 
 
 def with_verdict_in_view(text: str, page: ResultPage, terminal: Terminal) -> str:

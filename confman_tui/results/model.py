@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from itertools import pairwise
@@ -30,16 +30,25 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
+from confman_tui.results.snapshots import RunSnapshots
 from confman_tui.settings.options.run_parameters import UsedParameters
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, shown_run_name
 
 Measure = str
 """The name of a row of `confman_tui.results.metrics`."""
+ReadRole = Literal["leader", "follower"]
 DRIFT_FACTOR = 1.5
 """Between runs that were not interleaved, only a change by more than this factor is not put down to drift."""
 TAIL_DRIFT_FACTOR = 3.0
 """Replaces `DRIFT_FACTOR` for latencies above the median, which a short disturbance can double, and for the
 growth of disk space, which comes in steps."""
+
+
+def read_role_of(nodes_read: Collection[str], leader: str | None) -> ReadRole | None:
+    """Return the role of the node that got all reads; None if several got some, or the leader is unknown."""
+    if len(nodes_read) != 1 or not leader:
+        return None
+    return "leader" if leader in nodes_read else "follower"
 
 
 def drift_factor_of(metric: Measure) -> float:
@@ -120,6 +129,8 @@ class Change:
     """Relative to ``before``: 0.03 is 3 % more."""
     noise: float | None
     """The largest ``change`` that run-to-run variation explains; None if neither run was repeated."""
+    is_large: bool = False
+    """Whether ``compare`` calls the change better or worse by its size alone."""
 
     @property
     def within_noise(self) -> bool | None:
@@ -129,7 +140,7 @@ class Change:
     def beyond_drift(self) -> bool:
         """Whether the change exceeds the spread of the repeats, and also what a machine's drift usually causes."""
         low, high = sorted((self.before, self.after))
-        return self.within_noise is False and high > drift_factor_of(self.measure) * low
+        return self.is_large or (self.within_noise is False and high > drift_factor_of(self.measure) * low)
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,6 +160,8 @@ class Comparison:
     """Which of the two runs began on newly started nodes, if the other is not known to have done so too."""
     more_failures: Literal["old", "new"] | None = None
     """Which of the two runs had clearly more failed requests. The changes then have no known noise."""
+    answer: str = ""
+    """The first line of ``compare``, if that finds a large change."""
 
 
 class Unit(StrEnum):
@@ -311,6 +324,10 @@ class ScenarioResult(UsedParameters):
     """The most elections that the ``unobserved`` intervals can hide, plus one that had not ended; None: any number."""
     unobserved_writes_s: tuple[float, ...] = ()
     """The length of each unobserved time that can hide write downtime."""
+    read_role: ReadRole | None = None
+    """The role of the node that got all reads, in a run without an election."""
+    snapshots: RunSnapshots | None = None
+    """Those of the last repeat; None if no log showed any."""
 
     @property
     def machine(self) -> CpuUse | None:

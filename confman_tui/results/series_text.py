@@ -10,6 +10,7 @@ from confman_tui.core.errors import common_bottleneck
 from confman_tui.core.text.numbers import milliseconds, name_list, plural_s, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Measure, RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.pacing import THINK_TIME, pacer_of
 from confman_tui.results.statistics.curve import (
     MIN_KNEE_POINTS,
     CurveShape,
@@ -51,6 +52,17 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
     else:
         shape = [_knee_summary(series)]
     return [*shape, *_failed_steps_summary(series)]
+
+
+def think_time_text(series: RunSeries) -> str:
+    """Say in which steps think time set the throughput, and give their p50 in its place. A sweep is about latency."""
+    capped = [point for point in series.points if pacer_of(point.results[0]) == THINK_TIME]
+    if not capped or series.kind is SeriesKind.ENTRIES:
+        return ""
+    steps = [step_value_text(series.kind, point.value) for point in capped]
+    where = "in every step" if len(capped) == len(series.points) else f"at {name_list(steps)}"
+    medians = [milliseconds(median_of(point.results[0], "p50_us")) for point in capped]
+    return f"think time caps throughput {where}, so go by p50: {name_list(medians)} ms"
 
 
 def _failed_steps_summary(series: RunSeries) -> list[HeadlineMetric]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from statistics import median
 
 import msgspec
 
@@ -36,8 +37,19 @@ class Suite:
         return {run.of_scenario: run for run in self.runs}
 
     @property
+    def fastest_scenario(self) -> str:
+        """The scenario whose speed stands for the suite, as in its summary."""
+        return max(self.last_repeats, key=lambda scenario: self._median(scenario, "rps") or 0.0)
+
+    def _median(self, scenario: str, metric: str) -> float | None:
+        values = [getattr(run.metrics, metric) for run in self.runs if run.of_scenario == scenario]
+        known = [value for value in values if value is not None]
+        return median(known) if known else None
+
+    @property
     def listed_as(self) -> Manifest:
-        """The suite as one row of a list of runs: with the worst verdict and the totals, and without a speed."""
+        """The suite as one row of a list of runs: the worst verdict, the totals, and the fastest scenario's speed."""
+        speed = {metric: self._median(self.fastest_scenario, metric) for metric in ("rps", "p50_us", "p99_us")}
         labels = {run.label for run in self.runs}
         totals = _totals([run.listed_metrics for run in self.runs])
         unfinished = [run for run in self.runs if not run.complete]
@@ -54,7 +66,7 @@ class Suite:
             duration_s=None,
             repeats=1,
             entries_before=self.runs[0].suite_entries_before,
-            metrics=totals,
+            metrics=msgspec.structs.replace(totals, **speed),
             command=None,
         )
 
@@ -72,9 +84,6 @@ def _totals(parts: list[ManifestMetrics]) -> ManifestMetrics:
     worst = next((part for state in _STATES_WORST_FIRST for part in parts if part.state == state), parts[0])
     return msgspec.structs.replace(
         worst,
-        rps=None,
-        p50_us=None,
-        p99_us=None,
         requests=_sum_of_known(part.requests for part in parts),
         failed=_sum_of_known(part.failed for part in parts),
         elections=_sum_of_known(part.elections for part in parts),

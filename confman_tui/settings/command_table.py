@@ -285,8 +285,8 @@ _ROWS = (
     ),
     CommandTraits(
         COMPARE,
-        "compare saved runs, or the runs of two labels",
-        arguments="A B | A..B",
+        "compare the last two suites, or two runs, suites or labels",
+        arguments="[A B | A..B]",
         max_runs=2,
         takes_two_sides=True,
         manual_topic="runs",

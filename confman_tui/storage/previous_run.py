@@ -7,9 +7,11 @@ from pathlib import Path
 
 import msgspec
 
+from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.comparability import same_settings
-from confman_tui.results.comparison.compare import are_comparable
+from confman_tui.results.comparison.compare import are_comparable, compare_results
 from confman_tui.results.comparison.disturbances import can_be_baseline
+from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.comparison.new_nodes import side_on_new_nodes
 from confman_tui.results.comparison.withheld import side_with_more_failures
 from confman_tui.results.manifest import Manifest
@@ -81,7 +83,15 @@ def compared_with(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sce
         new_nodes=side_on_new_nodes([old_manifest], [new_manifest]),
         more_failures=more_failures,
     )
+    if comparison.comparable:
+        comparison = _with_large_changes(comparison, compare_results(old, new))
     return replace(result, comparison=comparison)
+
+
+def _with_large_changes(comparison: Comparison, compared: RunComparison) -> Comparison:
+    large = {row.metric.name for row in compared.metrics if row.ratio and row.better_side}
+    changes = tuple(replace(change, is_large=change.measure in large) for change in comparison.changes)
+    return replace(comparison, changes=changes, answer=overall_answer([compared]) if large else "")
 
 
 def _failure_rates(result: ScenarioResult) -> list[float]:

@@ -35,6 +35,7 @@ def test_all_metrics_of_a_node_have_the_recorded_format():
     metrics.record_response_time(names.APPEND, "b", 0.004)
     metrics.record_response_time(names.PRE_VOTE, "c", 12.0)
     metrics.record_fsync(0.03)
+    metrics.record_apply(0.002)
     metrics.record_compaction(4096)
     ours, real = forms(metrics.prometheus_text("a", ADDRESSES)), dict[str, set[tuple[str, frozenset[str]]]]()
     for recording in FOLDER.glob("*.txt"):
@@ -99,6 +100,7 @@ def test_a_cluster_reports_its_elections_heartbeats_and_flushes(tmp_path):
         )
         did = metrics_of(leader).since(before, 0, 1)
         assert did.flushes.count >= 1
+        assert did.applies.count == 1
         assert did.heartbeats.count <= did.appends.count <= 2 * did.heartbeats.count + 2
         assert ask(leader, "HEAD", "/metrics", headers={}).status == 200
 

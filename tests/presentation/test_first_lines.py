@@ -12,7 +12,6 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.presentation.building.comparisons import experiment_page
-from confman_tui.presentation.building.pacing import FIXED_RATE, THINK_TIME, pacer_of
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.renderers.markdown import render_markdown
@@ -21,6 +20,7 @@ from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.pacing import FIXED_RATE, THINK_TIME, pacer_of
 from tests.support import result_samples
 from tests.support.experiments import drifting_pairs, experiment_of
 from tests.support.pages import on_terminal, page_of

@@ -134,6 +134,20 @@ def test_a_line_reaches_a_file_only_if_the_user_says_so(tmp_path, flags, has_eve
     assert [bool(node["peak_memory_bytes"]) for node in result["node_resources"]] == [True] * 3
 
 
+@pytest.mark.etcd
+def test_the_times_of_snapshots_are_saved_without_their_lines(tmp_path, monkeypatch):
+    monkeypatch.setenv("ETCD_SNAPSHOT_COUNT", "10")
+    with etcd_members(steady=True) as cluster:
+        arguments = f"--headless --scenario write-10u --duration 4 --nodes {','.join(cluster.urls)}"
+        done = run(arguments.split(), tmp_path, timeout_s=120)
+        logs = "".join(text_of(member.folder / f"{member.name}.log") for member in cluster.members)
+    snapshots = json.loads((tmp_path / "results/small-write-10u_summary.json").read_text())["snapshots"]
+    assert 0 < snapshots["count"] <= logs.count("saved snapshot")
+    assert snapshots["p99_with_us"] > 0
+    assert "saved snapshot" not in "".join(map(text_of, tmp_path.rglob("*")))
+    assert "· nodes: " in done.stdout
+
+
 def text_of(path):
     if not path.is_file():
         return ""

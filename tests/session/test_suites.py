@@ -12,6 +12,11 @@ from confman_tui import cli
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.presentation.building.session_page import session_page
+from confman_tui.presentation.commands.compared_suites import (
+    NoComparableRunError,
+    compare_with_previous_suite,
+    overview_of_last_suite,
+)
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.tables.terminal import PLAIN
 from confman_tui.results.comparison.model import ComparisonVerdict
@@ -24,7 +29,7 @@ from confman_tui.settings.scenarios import GROUPS
 from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.listing import RunMarker
-from confman_tui.tui.saved_runs.reading import NoComparableRunError, compare_with_previous_suite, list_runs
+from confman_tui.tui.saved_runs.reading import list_runs
 from confman_tui.tui.widgets.row_fields import beyond_noise, both_key_counts_text, throughput_change_of
 from tests.support.lying_servers import SEEDED, WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
@@ -175,11 +180,11 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     )
 
     code, text = command(capsys, "compare before..after --fail-on worse")
-    assert code == 0, text
-    assert re.search(r"throughput -[34]\d\.\d % in write-1", text)
-    assert re.findall(r"(?m)^(\S+) +(?:\d+→\d+ +)?[\d,.]+→[\d,.]+ +\S+ % +[\d,.]+→[\d,.]+ ", text) == list(ALL)
-    assert re.search(r"(?m)^read-10u +\d+→\d+ +\d+→\d+ .* 0→0 +0$", text)
-    assert "not checked, because their key counts differ: read-1u, read-10u, mixed-10u" in text
+    assert code == 8, text
+    assert text.startswith("worse: writes are 4.1× slower in write-10u\n")
+    assert re.findall(r"(?m)^(\S+)(?: +[\d,.]+→[\d,.]+){3} ", text) == list(ALL)
+    assert re.search(r"(?m)^write-1u .* no verdict: few successes$", text)
+    assert command(capsys, "compare --fail-on worse") == (code, text)
     assert len(text.splitlines()) <= 24
     assert command(capsys, f"compare {old.id} {new.id}")[1] in text
 
@@ -250,3 +255,68 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
     text = session_text(session_page(session.result), "", PLAIN)
     assert ("5 runs, 1 election in them" if is_killed else "5 runs, no leader change in them") in text.splitlines()[0]
     assert bool(re.search(r"\n· #2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
+
+
+async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, capsys):
+    async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
+        first = await request_scenarios(*opened, ALL)
+        assert overview_of_last_suite(store, [run.run_id for run in first]) is None
+        code, refusal = command(capsys, "compare")
+        assert (code, "no two comparable suites are saved" in refusal) == (2, True)
+        cluster.write_delay_s = SLOWER_BY_S
+        second = await request_scenarios(*opened, ALL)
+    overview = overview_of_last_suite(store, [run.run_id for run in (*first, *second)])
+    lines = session_text(session_page(opened[0].result), "", PLAIN, overview).splitlines()
+    answer, *rows = command(capsys, "compare")[1].splitlines()[:8]
+    assert lines[:8] == [f"✗ {answer}", *rows]
+    assert answer == f"{second[1].comparison.answer} in write-10u"
+
+
+async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, capsys):
+    async with SimulatedCluster() as cluster:
+        for flags in ("--label first", "--label second", "--users 2 --payload 2KB"):
+            await run_command(f"--duration 1 --scenario write-1u --scenario read-1u {flags}", cluster)
+            cluster.begin_anew(None)
+    code, text = command(capsys, "compare")
+    assert code == 0
+    assert re.search(rf"(?s)old: first.*new: second.*the last suite, {latest_suite(store).id}, can't be", text)
+
+
+async def test_each_suite_is_listed_with_its_own_commit_and_its_speed(store, capsys):
+    def check_out(commit):
+        Path(".git").mkdir(exist_ok=True)
+        Path(".git/HEAD").write_text(commit)
+
+    check_out("a" * 40)
+    async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
+        await request_scenarios(*opened, ("read-1u", "read-10u"))
+        check_out("b" * 40)
+        _, fastest = await request_scenarios(*opened, ("read-1u", "read-10u"))
+    assert [run.git_commit[0] for run in store.runs()] == list("bbaa")
+    assert re.search(
+        rf"(?m)^{latest_suite(store).id} +b{{7}} .* {fastest.outcome.rps:.1f} ", command(capsys, "runs")[1]
+    )
+
+
+async def test_a_series_says_that_think_time_caps_it_and_its_compared_rows_name_their_step(store, capsys):
+    async with SimulatedCluster() as cluster:
+        for label in ("before", "after"):
+            await run_command(f"--scenario write-10u --payload 1KB,10KB --step 1 --label {label}", cluster)
+            cluster.begin_anew(None)
+    assert "think time caps throughput in every step, so go by p50: 20." in command(capsys, "runs show latest")[1]
+    assert re.findall(r"(?m)^write-10u (\d+ KB) ", command(capsys, "compare before..after")[1]) == ["1 KB", "10 KB"]
+
+
+@pytest.mark.parametrize(
+    ("flags", "role"),
+    [("read-1u --reads leader", "leader"), ("read-1u --reads followers", "follower"), ("read-10u", None)],
+)
+async def test_a_run_saves_the_role_of_the_only_node_that_it_read_from(store, flags, role):
+    async with SimulatedCluster() as cluster:
+        await run_command(f"--duration 1 --scenario {flags}", cluster)
+    run = store.find("latest")
+    assert run.result().read_role == role
+    as_in_early_version = json.loads(run.path("summary.json").read_text())
+    del as_in_early_version["read_role"]
+    run.path("summary.json").write_text(json.dumps(as_in_early_version))
+    assert run.result().read_role == role

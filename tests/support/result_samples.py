@@ -15,7 +15,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import NodeOutcome, OpeningSeconds, RunOutcome
 from confman_tui.load.run_model.sample import SecondSample
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
+from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics import repeats
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.running.drill_rules import DrillPlan, drill_findings
@@ -172,6 +172,20 @@ def result(name: str = "write-10u", tier: str = "small", **changes: Any) -> Scen
     )
     made = replace(base, **changes)
     return made if "outages" in changes else replace(made, outages=outages_from_elections(made.elections))
+
+
+def node_metrics(
+    node: str, applying_ms: float, fsync_ms: float = 0, append_ms: float = 0, **changes: Any
+) -> NodeMetrics:
+    """What a node measured during `outcome`: its total apply time, and two means."""
+    activity = NodeActivity(
+        START,
+        START + 15,
+        applies=Durations(1700, applying_ms),
+        flushes=Durations(100 if fsync_ms else 0, 100 * fsync_ms),
+        appends=Durations(100 if append_ms else 0, 100 * append_ms),
+    )
+    return NodeMetrics(node, replace(activity, **changes))
 
 
 def sample(second: int = 0, **changes: Any) -> SecondSample:

@@ -63,7 +63,7 @@ class NodeActivity:
     appends: Durations = NO_DURATIONS
     """The followers' AppendEntries response times, as the leader saw them."""
     applies: Durations = NO_DURATIONS
-    """Times to apply committed entries. Confman includes the wait for the next entry, so idle nodes report seconds."""
+    """Times to apply committed entries. DotNext can count an entry twice, so the total says more than the mean."""
     flushes: Durations = NO_DURATIONS
     """WAL fsyncs of committed entries."""
     deleted_bytes: int = 0

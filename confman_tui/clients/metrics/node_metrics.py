@@ -96,7 +96,7 @@ NODE_METRICS: Final = (
     ),
     NodeMetric("heartbeats", MetricSource.TIMING, label="heartbeat", column="heartbeat"),
     NodeMetric("appends", MetricSource.TIMING),
-    NodeMetric("applies", MetricSource.TIMING),
+    NodeMetric("applies", MetricSource.TIMING, label="apply"),
     NodeMetric("flushes", MetricSource.TIMING, label="fsync", column="flush"),
     NodeMetric("fsync_p99_ms", MetricSource.HEALTH, label="fsync p99", format=numbers.precise_milliseconds),
     NodeMetric(

@@ -19,6 +19,7 @@ _HELP_TEXT_BY_METRIC: Final = {
     names.TO_FOLLOWER: "Number of Transitions to Follower State",
     names.HEARTBEATS: "Heartbeat Broadcasting Time",
     names.FLUSHES: "Amount of Time Required to Write Committed Log Entries to Disk",
+    names.APPLIES: "Amount of Time Required to Apply Committed Log Entries to State Machine",
     names.DELETED: "Number of Bytes Removed from Disk",
     names.COMMITS: "Number of Log Entries Committed",
     names.RESPONSES: "Response Time",
@@ -64,6 +65,9 @@ class RaftMetrics:
 
     def record_fsync(self, seconds: float) -> None:
         self._histograms[names.FLUSHES].add(seconds * 1000)
+
+    def record_apply(self, seconds: float) -> None:
+        self._histograms[names.APPLIES].add(seconds * 1000)
 
     def record_compaction(self, size_bytes: int) -> None:
         self._histograms[names.DELETED].add(size_bytes)

@@ -88,6 +88,7 @@ class RaftNode:
         self._journal, self._snapshots = journal, snapshots = open_storage(Path(), store, fsync=settings.fsync)
         self._links.on_link_lost = snapshots.cancelTransmisstion
         journal.on_synced, journal.on_compacted = metrics.record_fsync, metrics.record_compaction
+        store.on_applied = metrics.record_apply
         pysyncobj_hacks.install_storage(journal, snapshots)
         self._core = SyncObj(
             self._links.node,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Callable, Iterable
+from time import perf_counter
 from typing import Any, ClassVar, NamedTuple
 
 from pysyncobj import SyncObjConsumer, replicated
@@ -54,13 +55,17 @@ class Store(SyncObjConsumer):  # type: ignore[misc]  # the library has no types
         """The keys of each namespace, so that listing or deleting one doesn't walk them all."""
         self.total_value_chars = 0
         """The total length of all values: about the size of a snapshot in bytes."""
+        self.on_applied: Callable[[float], None] = lambda seconds: None
 
     # -- commands: applied on every node in the same order, so they must not depend on a clock or on chance
 
     @replicated  # type: ignore[untyped-decorator]
     def apply(self, name: str, *args: Any) -> bool:
         """Apply one committed command. Return False if there was nothing to delete."""
-        return self._COMMANDS[name](self, *args)
+        began = perf_counter()
+        has_changed = self._COMMANDS[name](self, *args)
+        self.on_applied(perf_counter() - began)
+        return has_changed
 
     def _put_namespace(self, path: str, description: str | None, owner: str, created_at: str) -> bool:
         old = self._namespaces.get(path)

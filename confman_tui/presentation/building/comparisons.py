@@ -16,15 +16,17 @@ from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.tables import comparison_notes
 from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
+from confman_tui.results.comparison.answer import overall_answer, shortfall_text
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_answer
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
-from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
+from confman_tui.results.comparison.model import MetricComparison, RunComparison
 from confman_tui.results.comparison.new_nodes import new_nodes_text
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
@@ -43,45 +45,60 @@ _GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain":
 
 
 def comparison_page(
-    comparisons: Sequence[RunComparison], problems: Sequence[str] = (), *, reset_key: str = ""
+    comparisons: Sequence[RunComparison], problems: Sequence[str] = (), *, reset_key: str = "", with_graphs: bool = True
 ) -> ResultPage:
     """Build the page of the comparisons; ``problems`` say which runs were left out. ``reset_key`` is the
     dashboard's key that resets the data, if it has one."""
-    warnings = _comparison_warnings(comparisons, problems, reset_key)
-    tone = TONES.get(words.overall_verdict(comparisons), "warn")
-    notes = _new_nodes_notes(comparisons)
-    if (warnings or notes or any(failing_side(load.metrics) == "new" for load in comparisons)) and tone != "bad":
-        tone = "warn"
-    badge = Badge(_GLYPHS[tone], words.overall_answer(comparisons, problems), tone)
-    several = len(comparisons) > 1
-    sections = [Section.main(overview_table(comparisons))] if several else []
+    warnings = remark_fields(_comparison_warnings(comparisons, problems, reset_key))["warnings"]
+    room = max(0, comparison_notes.MAX_BRIEF_NOTES - len(warnings))
+    notes = [f"· {text}" for text in comparison_notes.brief_notes(comparisons)[:room]]
+    sections = [Section.main(replace(overview_table(comparisons), notes=notes))]
+    if len(comparisons) > 1:
+        about = [*comparison_notes.sides_texts(comparisons), comparison_notes.pointer_to_ab(comparisons)]
+        sections.append(Section.main(Table("", (), (), about)))
     differed = NO_TABLE
     for comparison in comparisons:
         if (table := _differing_settings_table(comparison)) != differed:
             differed = table
             sections.append(Section(table, place="wide"))
-        sections.append(_metrics_section(comparison, words.side_lines(comparison)))
-        if several:
-            sections[-1] = _below_overview(sections[-1], comparison)
+        sections.append(_scenario_section(comparison, is_alone=len(comparisons) == 1, with_graphs=with_graphs))
+    sections.append(Section(Table("Notes", (), (), comparison_notes.full_notes(comparisons)), place="wide"))
+    sections.append(Section(_runs_table(comparisons), place="wide"))
     legend = Table("", (), (), words.legend_lines(comparisons))
-    return ResultPage(
-        _comparison_title(comparisons),
-        _headline(badge, words.main_change_texts(comparisons)),
-        **remark_fields([*warnings, *notes]),
-        sections=(*sections, Section(_runs_table(comparisons), place="wide"), Section.main(legend)),
-    )
+    sections.append(Section.main(legend) if len(comparisons) == 1 else Section(legend, place="wide"))
+    head = _answer_headline(comparisons, problems)
+    return ResultPage(_comparison_title(comparisons), head, warnings=warnings, sections=tuple(sections))
 
 
-def _below_overview(section: Section, comparison: RunComparison) -> Section:
-    """Leave the general notes to the overview. A brief page keeps the metrics only if they show a change."""
-    table = replace(section.table, notes=[comparison.omitted_metrics_note])
-    is_changed = comparison.is_worse or comparison.metrics_with_verdict(ComparisonVerdict.BETTER)
-    return replace(section, table=table, brief=table if is_changed else NO_TABLE, is_lead_brief=bool(is_changed))
+def overview_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
+    """Build a page of only the answer and the rows, with which `comparison_page` begins too."""
+    rows = Section.main(overview_table(comparisons))
+    return ResultPage(_comparison_title(comparisons), _answer_headline(comparisons, problems), sections=(rows,))
 
 
-def _new_nodes_notes(comparisons: Sequence[RunComparison]) -> list[Remark]:
-    texts = (new_nodes_text(comparison.old.manifests, comparison.new.manifests) for comparison in comparisons)
-    return [Remark("new nodes", "note", text) for text in texts if text][:1]
+def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> Headline:
+    tone = TONES.get(words.overall_verdict(comparisons), "warn")
+    if tone == "bad" or any(comparison.new.lost for comparison in comparisons):
+        tone = "bad"
+    elif problems or any(map(_is_in_doubt, comparisons)):
+        tone = "warn"
+    return Headline(Badge(_GLYPHS[tone], overall_answer(comparisons, problems), tone))
+
+
+def _is_in_doubt(comparison: RunComparison) -> bool:
+    """New nodes cast no doubt on a verdict from `large_changes`, which allows for them."""
+    if comparison.failures or comparison.not_comparable or failing_side(comparison.metrics) == "new":
+        return True
+    is_tested = comparison.is_tested or any(row.better_side and not row.ratio for row in comparison.metrics)
+    return is_tested and bool(new_nodes_text(comparison.old.manifests, comparison.new.manifests))
+
+
+def _scenario_section(comparison: RunComparison, *, is_alone: bool, with_graphs: bool) -> Section:
+    """Return all metrics of a scenario, which a brief page has only if there is no other."""
+    notes = comparison_notes.notes_on_method(comparison) if is_alone else [comparison.omitted_metrics_note]
+    shown = replace(comparison, name=comparison.title, notes=tuple(notes))
+    section = _metrics_section(shown, words.side_lines(comparison), with_graphs=with_graphs)
+    return section if is_alone else replace(section, brief=NO_TABLE, is_lead_brief=False)
 
 
 def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
@@ -98,9 +115,9 @@ def _comparison_title(comparisons: Sequence[RunComparison]) -> str:
 
 def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequence[str], reset_key: str) -> list[Remark]:
     on_failure = _advice_on_failed_run(comparisons)
-    doubts = [(on_failure, comparison.name, text) for comparison in comparisons for text in comparison.failures]
+    doubts = [(on_failure, comparison.title, text) for comparison in comparisons for text in comparison.failures]
     doubts += [
-        (ON_UNLIKE_RUNS, comparison.name, _not_comparable_text(comparison, reset_key))
+        (ON_UNLIKE_RUNS, comparison.title, _not_comparable_text(comparison, reset_key))
         for comparison in comparisons
         if comparison.not_comparable
     ]
@@ -128,14 +145,15 @@ def _advice_on_failed_run(comparisons: Sequence[RunComparison]) -> Advice:
 def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
     omitted = set() if comparison.is_tested else {"95 % interval"}
-    omitted |= {"verdict"} if words.is_undecided(comparison) else set()
+    if words.is_undecided(comparison) and not any(row.ratio for row in comparison.metrics):
+        omitted.add("verdict")
     titles = ("metric", *comparison.side_names, "change", "95 % interval", "verdict")
     shown = [title not in omitted for title in titles]
     rows = [
         (
             words.metric_title(row.metric),
             *words.value_texts(row),
-            *(words.change_text(row), words.interval_text(row), str(row.verdict)),
+            *(words.change_text(row), words.interval_text(row), _verdict_cell(row)),
         )
         for row in comparison.metrics
     ]
@@ -146,11 +164,15 @@ def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wi
     return Section(table, table, "wide", lead, tuple(comparison_graphs(comparison)) if with_graphs else ())
 
 
+def _verdict_cell(row: MetricComparison) -> str:
+    return shortfall_text(row.ratio) if row.ratio and not row.ratio.is_large else str(row.verdict)
+
+
 def _differing_settings_table(comparison: RunComparison) -> Table:
     found = differing_properties(comparison.old.manifests, comparison.new.manifests)
     rows = [(name, old, new, _DIFFERENCE_KIND_LABELS[role]) for role, name, old, new in found]
     tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]
-    notes = [] if rows else ["Nothing that the runs record: settings, machine, known versions and commit are the same."]
+    notes = [] if rows else ["Nothing in the recorded settings. Which code the nodes ran is not recorded."]
     heading = ("", "old", "new", "kind") if rows else ()
     return Table("What differed", heading, rows, notes, 4, tones, ("kind",), long_columns=("new", "old"))
 

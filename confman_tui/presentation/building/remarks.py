@@ -18,6 +18,7 @@ from confman_tui.presentation.building.checks import evidence_beside_example, ex
 from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
+from confman_tui.presentation.tables.node_work import busy_applying_note, node_timings_note
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
@@ -153,7 +154,18 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
         ),
     ]
     yield from changed_load_remarks(run)
+    yield from busy_applying_remarks(run, names)
     yield from (Remark(kind, "note", text) for kind, text in notes if text)
+
+
+def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:
+    if text := node_timings_note(run):
+        yield Remark("node timings", "note", text)
+
+
+def busy_applying_remarks(run: ScenarioResult, names: NodeNames) -> Iterator[Remark]:
+    if text := busy_applying_note(run, names):
+        yield Remark("node timings", "note", text)
 
 
 def changed_load_remarks(run: ScenarioResult) -> Iterator[Remark]:

@@ -13,19 +13,27 @@ from confman_tui.history.finding import FindingStatus
 from confman_tui.load.metrics.bottleneck import REMEDIES
 from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
-from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
+from confman_tui.presentation.building.remarks import (
+    RemarkContext,
+    node_timing_remarks,
+    of_run,
+    remark_fields,
+    remarks_of,
+    run_notes,
+)
 from confman_tui.presentation.building.tiles import split_acknowledged
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
+from confman_tui.presentation.tables.node_work import node_timings_note, snapshots_table
 from confman_tui.presentation.tables.reply_table import result_failures_table
 from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
-from confman_tui.results.series_text import insignificant_change_lines, step_value_text
+from confman_tui.results.series_text import insignificant_change_lines, step_value_text, think_time_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
@@ -49,7 +57,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
     several = len(results) > 1
     remarks: list[Remark] = []
     for label, result in zip(labels, results, strict=True):
-        own = _scenario_remarks(result, names, several=several)
+        own = [*_scenario_remarks(result, names, several=several), *node_timing_remarks(result)]
         remarks += of_run(label, own) if several else own
     remarks += _passed_checks(results, names) if several else []
     events: list[tuple[str, Incident]] = []
@@ -121,13 +129,14 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         for run in loads
         for incident in _incidents_with_violations(run, names)
     ]
+    timings = filter(None, map(node_timings_note, loads))
     happened = events_section(events)
     is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
     sections.insert(0, rounds_section(drill.rounds, names, explained=not is_violated))
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
-        **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
+        **_shared_fields(remarks, sections, loads, [*unserved, *timings, *measurement_notes(loads, names)]),
         repeat_commands=_repeat_commands([drill]),
         events=happened if is_violated else Section(happened.table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
@@ -172,6 +181,8 @@ def series_page(series: RunSeries) -> ResultPage:
                 remarks += of_run(where, remarks_of(reasons, (), RemarkContext(names, [result], [result])))
     remarks += _passed_checks(series.results, names)
     remarks += [Remark("knee", "note", text) for text in insignificant_change_lines(series) if capacity is None]
+    if capped := think_time_text(series):
+        remarks.append(Remark("think time", "note", capped))
     elections = [(where, election) for where, result in steps for election in result.elections]
     sections = [
         *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
@@ -180,17 +191,21 @@ def series_page(series: RunSeries) -> ResultPage:
         elections_section([election for _, election in elections], names),
         *_reply_sections(steps, names),
     ]
-    caveats = [f"each step lasted {series.step_s:g} s"]
-    if series.kind is SeriesKind.ENTRIES:
-        caveats.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
     return ResultPage(
         one_line(series.title, 120),
         series_headline(series),
-        **_shared_fields(remarks, sections, series.results, caveats),
+        **_shared_fields(remarks, sections, series.results, _series_caveats(series, steps)),
         repeat_commands=_repeat_commands(series.results),
         events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
     )
+
+
+def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult]]) -> list[str]:
+    caveats = [f"each step lasted {series.step_s:g} s"]
+    if series.kind is SeriesKind.ENTRIES:
+        caveats.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
+    return caveats + [f"{where}: {text}" for where, result in steps if (text := node_timings_note(result))]
 
 
 def _repeat_commands(results: Iterable[ScenarioResult | DrillEnded]) -> tuple[str, ...]:
@@ -294,6 +309,7 @@ def _run_sections(result: ScenarioResult, names: NodeNames, *, causes_below_tile
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),
         run_tables.node_times_table(result, names),
+        snapshots_table(result),
     )
     usage = Section(run_tables.resource_usage_table(result.generator, names))
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning

@@ -14,6 +14,7 @@ from confman_tui.presentation.building.election_sections import leader_change_no
 from confman_tui.presentation.building.headline import badge_of, subject_of, was_stopped
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
+    busy_applying_remarks,
     changed_load_remarks,
     of_run,
     remark_fields,
@@ -48,7 +49,7 @@ def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
     for number, (part, page) in enumerate(zip(command.results, pages, strict=True), earlier_runs + 1):
         remarks += of_run(f"#{number}", page.warnings)
         if isinstance(part, ScenarioResult):
-            remarks += of_run(f"#{number}", changed_load_remarks(part))
+            remarks += of_run(f"#{number}", [*changed_load_remarks(part), *busy_applying_remarks(part, names)])
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
         for run in [part] if isinstance(part, ScenarioResult) else runs_in(part):  # the former has all its repeats
             for election in run.elections:

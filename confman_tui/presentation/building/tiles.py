@@ -13,7 +13,6 @@ from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.core.text.numbers import counted, milliseconds, name_list
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.building.pacing import pace_text
 from confman_tui.presentation.page import Tile, Tone
 from confman_tui.presentation.tables.result_notes import user_count_text
 from confman_tui.results import lower_bounds
@@ -24,6 +23,7 @@ from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
+from confman_tui.results.pacing import pace_text
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tree import runs_in

@@ -15,7 +15,7 @@ from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
 from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import command_of, saved_page, suite_page
-from confman_tui.presentation.commands.compare import compare_all
+from confman_tui.presentation.commands.paired_runs import compare_all
 from confman_tui.presentation.commands.shared_report import save_shared_report
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.markdown import render_markdown
@@ -143,6 +143,8 @@ def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultP
         except UsageError as error:
             problems.append(f"{name} and {other_name} are not compared: {error}")
             continue
+        if len(others) > 1:
+            compared = [replace(row, step=f"{row.step} ({other_name})".lstrip()) for row in compared]
         comparisons += compared
         problems += left_out
     return comparison_page(comparisons, problems) if others else None

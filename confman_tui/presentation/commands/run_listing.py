@@ -91,6 +91,8 @@ def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
             steps = step_count_text(run, len(folded[run.id])) if run.id in folded else ""
             rows.append(_row_of(run, _origin_cells(run), steps))
     lines = run_table_lines("run", rows)
+    if suites:
+        lines.append("a suite's row has the speed of its fastest scenario")
     if folded:
         lines.append(f"`{PROGRAM} runs show ID` lists the steps or trials of a row")
     return lines
@@ -98,7 +100,9 @@ def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
 
 def _suite_rows(suite: Suite) -> list[RunCells]:
     """Return the suite's own row, and those of its runs indented below it."""
-    heading = _row_of(suite.listed_as, _origin_cells(suite.listed_as), counted(len(suite.last_repeats), "scenario"))
+    listed = suite.listed_as
+    texts = _origin_cells(listed) | {"commit": listed.git_commit[:7]}
+    heading = _row_of(listed, texts, counted(len(suite.last_repeats), "scenario"))
     rows = [_row_of(run, _origin_cells(run)) for run in suite.runs]
     return [heading, *(replace(row, id=f"  {row.id}") for row in rows)]
 
@@ -114,6 +118,7 @@ def _origin_cells(run: Manifest) -> dict[str, str]:
     is_demo = cluster.demo and not cluster.launch
     return {
         "label": run.label,
+        "commit": "",
         "system": f"demo {cluster.system}" if is_demo else cluster.system,
         "cluster": "" if is_demo else cluster.name,
     }

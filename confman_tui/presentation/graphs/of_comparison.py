@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.presentation.graphs.graph import Axis, Graph, Line
-from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
+from confman_tui.presentation.graphs.of_latency import distribution_graph, histogram_graph, percentile_graph
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, SignificanceTest
 from confman_tui.results.comparison.text import DISPLAY_DIVISORS, DISPLAY_UNITS, format_value
@@ -37,6 +37,14 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
         for (role, name, side), short in zip(sides, short_names, strict=True)
     ]
     return [*bars, *filter(None, (percentile_graph(latencies), histogram_graph(latencies, bins)))]
+
+
+def overview_graph(comparison: RunComparison) -> Graph | None:
+    """Plot both sides' latency distributions; of drills and capacity searches, which have none, the main metric."""
+    old = Latencies(_merged_histogram(comparison.old), "before", "old")
+    new = Latencies(_merged_histogram(comparison.new), "after", "new")
+    graph = distribution_graph([old, new], f"Requests of {comparison.title} by latency")
+    return graph or next(iter(comparison_graphs(comparison)), None)
 
 
 def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:

@@ -13,6 +13,7 @@ from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, M
 from confman_tui.results.latencies import Latencies
 
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
+_ABOUT_HISTOGRAM = "Per cent of the successful requests, by latency in milliseconds (logarithmic)."
 _MIN_POINT_DISTANCE = 1 / 500
 """Points of a curve that are closer than this fraction of the graph's size are merged."""
 
@@ -72,14 +73,11 @@ def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
     runs = [run for run in runs if run.buckets]
     if not runs:
         return None
-    fastest, slowest = min(min(run.buckets) for run in runs) / 1000, max(max(run.buckets) for run in runs) / 1000
-    x = Axis(fastest / 1.05, max(slowest * 1.05, fastest * 2), log=True, unit=AxisUnit.MILLISECONDS)
+    x = _latency_axis(runs)
     edges = [x.low * (x.high / x.low) ** (index / bins) for index in range(bins + 1)]
     lines, highest = [], 0.0
     for place, run in enumerate(runs):
-        shares, total = [0.0] * bins, run.request_count
-        for us, count in run.buckets.items():
-            shares[min(int(x.position(us / 1000) * bins), bins - 1)] += 100 * count / total
+        shares = _percent_by_bin(run, x, bins)
         highest = max(highest, *shares)
         corners: list[Point] = []
         tips = []
@@ -93,5 +91,37 @@ def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
     named = ("p50", "p95", "p99", "p99.9") if len(runs) == 1 else ()
     ranked = histogram_percentiles(runs[0].buckets, [PERCENTILES[name] for name in named]) if named else []
     marks = tuple(Mark(us / 1000, name, name) for name, us in zip(named, ranked, strict=True))
-    about = "Per cent of the successful requests, by latency in milliseconds (logarithmic)."
-    return Graph("Latency histogram", about, x, Axis.up_to(highest, 3, AxisUnit.PER_CENT), tuple(lines), marks)
+    y = Axis.up_to(highest, 3, AxisUnit.PER_CENT)
+    return Graph("Latency histogram", _ABOUT_HISTOGRAM, x, y, tuple(lines), marks)
+
+
+def distribution_graph(runs: Sequence[Latencies], title: str, bins: int = 24) -> Graph | None:
+    """Plot each run's histogram as an outline, so that none hides another; None without requests."""
+    runs = [run for run in runs if run.buckets]
+    if not runs:
+        return None
+    x = _latency_axis(runs)
+    middles = [x.low * (x.high / x.low) ** ((index + 0.5) / bins) for index in range(bins)]
+    lines = []
+    highest = 0.0
+    for run in runs:
+        shares = _percent_by_bin(run, x, bins)
+        highest = max(highest, *shares)
+        points = [(x.low, 0.0), *zip(middles, shares, strict=True), (x.high, 0.0)]
+        filled = [index for index, (_, share) in enumerate(points) if share]
+        lines.append(Line(run.role, run.name, points[filled[0] - 1 : filled[-1] + 2]))
+    return Graph(title, _ABOUT_HISTOGRAM, x, Axis.up_to(highest, 3, AxisUnit.PER_CENT), tuple(lines))
+
+
+def _latency_axis(runs: Sequence[Latencies]) -> Axis:
+    fastest = min(min(run.buckets) for run in runs) / 1000
+    slowest = max(max(run.buckets) for run in runs) / 1000
+    return Axis(fastest / 1.05, max(slowest * 1.05, fastest * 2), log=True, unit=AxisUnit.MILLISECONDS)
+
+
+def _percent_by_bin(run: Latencies, x: Axis, bins: int) -> list[float]:
+    shares = [0.0] * bins
+    total = run.request_count
+    for us, count in run.buckets.items():
+        shares[min(int(x.position(us / 1000) * bins), bins - 1)] += 100 * count / total
+    return shares

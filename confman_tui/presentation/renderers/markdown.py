@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterable, Sequence
 
 from confman_tui import __version__
-from confman_tui.presentation.page import OtherViolation, Remark, ResultPage, Section, Table, Tile, Tone
+from confman_tui.presentation.page import Badge, OtherViolation, Remark, ResultPage, Section, Table, Tile, Tone
 
 MAX_BYTES = 64 * 1024 - 512
 """The size at which the rendered report is cut off."""
 _MAX_TABLE_ROWS_TO_TRY = (60, 20, 8, 3)
 """Tried in turn until the report fits in `MAX_BYTES`."""
 _EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
-_SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±≥µ·→–…✓✔✖◀-")
+_SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±×≥µ·→–…✓✔✖◀-")
 """Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
 _PLAIN_COMMAND = re.compile(r"(`[\w ,.:/='-]+`)")
 _REST_IN = "--format html"
@@ -32,6 +32,14 @@ def render_markdown(pages: Sequence[ResultPage]) -> str:
     return f"{cut}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
 
 
+def render_verdict_and_table(badge: Badge, table: Table) -> str:
+    return _joined([_verdict(badge), _section(Section(table), len(table.rows))]) + "\n"
+
+
+def _verdict(badge: Badge) -> str:
+    return f"**{_EMOJI[badge.tone]}{escape_markdown(badge.text)}**"
+
+
 def _joined(blocks: Iterable[str]) -> str:
     return "\n\n".join(filter(None, blocks))
 
@@ -46,12 +54,11 @@ def _is_in_summary(section: Section) -> bool:
 def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:
     """Return what is not folded: the verdict, the tiles, all warnings and notes, and the tables of a brief page."""
     head = page.head
-    verdict = f"**{_EMOJI[head.badge.tone]}{escape_markdown(head.badge.text)}**"
     title = f"{page.title} ({page.label})" if page.label else page.title
     tiles = [_tile_row(tile, head.hint_of(tile)) for tile in head.tiles]
     folded = [section for section in page.sections if not _is_in_summary(section)]
     return [
-        "## " + " · ".join(filter(None, (verdict, escape_markdown(head.subject)))),
+        "## " + " · ".join(filter(None, (_verdict(head.badge), escape_markdown(head.subject)))),
         *(f"> ⚠️ {escape_markdown(text)}" for text in page.file_problems),
         " · ".join(escape_markdown(words) for words in (title, *page.about, page.id) if words),
         *map(escape_markdown, page.intro),
@@ -123,7 +130,7 @@ def _section(section: Section, max_rows: int) -> str:
     """Render a table with its title, lead and notes. The last cell is bold in rows whose tone is good or bad."""
     table = section.table.first(max_rows, _REST_IN)
     heading = table.heading or ("", "")
-    rows = [list(map(escape_markdown, row)) for row in table.rows]
+    rows = [list(map(_escape_within_line, row)) for row in table.rows]
     for row, tone in zip(rows, table.tones, strict=False):
         row[-1] = f"**{row[-1]}**" if tone in ("good", "bad") else row[-1]
     sides = "|".join("---" if place < table.texts else "--:" for place in range(len(heading)))
@@ -134,7 +141,7 @@ def _section(section: Section, max_rows: int) -> str:
     ]
     title = f"### {escape_markdown(table.title)}" if table.title and (table or section.lead) else ""
     grid = "\n".join(lines) if rows else ""
-    return _joined([title, *map(escape_markdown, section.lead), grid, *map(escape_markdown, table.shown_notes)])
+    return _joined([title, *map(escape_markdown, section.lead), grid, *map(_escape_sentence, table.shown_notes)])
 
 
 def _escape_sentence(text: str) -> str:
@@ -146,7 +153,11 @@ def _escape_sentence(text: str) -> str:
 
 def escape_markdown(text: str) -> str:
     """Escape text for Markdown: each character that could be markup becomes a character reference (CommonMark, 2.5)."""
-    found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
-    found = found.replace("://", "&#58;//").replace("www.", "www&#46;")
+    found = _escape_within_line(text)
     # these make lists and headings at the beginning of a line
     return f"&#{ord(found[0])};{found[1:]}" if found[:1] in ("-", "+", "=") else found
+
+
+def _escape_within_line(text: str) -> str:
+    found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
+    return found.replace("://", "&#58;//").replace("www.", "www&#46;")

@@ -209,7 +209,7 @@ def change_text(change: Change) -> str:
     name = "req/s" if change.measure == "rps" else change.measure.removesuffix("_us")
     more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
     size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
-    if change.noise is None:
+    if change.noise is None or change.is_large:
         return f"{name} {size}"
     if change.within_noise:
         return f"{name} {size}, within the noise ({relative_margin_text(change.noise)})"
@@ -225,6 +225,8 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     key_counts = differing_key_counts(result)
     if key_counts is not None:
         changes = tuple(replace(change, noise=None) for change in changes)
+    if short and comparison.answer:
+        return f"against the saved run: {comparison.answer}"
     if short:
         texts = [change_text(change) for change in changes if change.noise is not None]
         return f"against the saved run: {texts[0]}" if texts else ""
@@ -234,7 +236,9 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     line += "; ".join(map(change_text, changes))
     if comparison.new_nodes is not None:
         line += f"; {'that' if comparison.new_nodes == 'old' else 'this'} run began on new nodes"
-    if comparison.more_failures is not None:
+    if comparison.answer:
+        line += f"; {comparison.answer}"
+    elif comparison.more_failures is not None:
         which = "that" if comparison.more_failures == "old" else "this"
         line += f"; no verdict, because more requests failed in {which} run"
     elif key_counts is not None:

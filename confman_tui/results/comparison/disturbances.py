@@ -2,10 +2,19 @@
 
 from __future__ import annotations
 
+from enum import StrEnum
+
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.faults.kinds import FaultKind
 
 _UNDOING_KINDS = (FaultKind.RESTART, FaultKind.RESUME, FaultKind.HEAL)
+
+
+class ClusterIncident(StrEnum):
+    ELECTION = "an election"
+    UNOBSERVED = "unobserved time"
+    RECOVERY = "a node's recovery"
+    MEMBERSHIP = "a member change"
 
 
 def faults_by_key(result: ScenarioResult) -> set[str]:
@@ -26,13 +35,20 @@ def load_changes(result: ScenarioResult) -> set[str]:
     return changes
 
 
+def incidents_in(result: ScenarioResult) -> list[ClusterIncident]:
+    """Write downtime alone is no incident: a pause, as for a snapshot, is a part of the cluster's speed."""
+    happened = {
+        ClusterIncident.ELECTION: any(not election.stalled for election in result.elections),
+        ClusterIncident.UNOBSERVED: any(not interval.node for interval in result.unobserved),
+        ClusterIncident.RECOVERY: bool(result.returns),
+        ClusterIncident.MEMBERSHIP: bool(result.membership_changes),
+    }
+    return [incident for incident, has_happened in happened.items() if has_happened]
+
+
 def had_unplanned_incident(result: ScenarioResult) -> bool:
-    """Return whether a run without a fault schedule had an election, write downtime or time that was not observed, or
-    a node joined or returned."""
-    elected = any(not election.stalled for election in result.elections)
-    unobserved = any(not interval.node for interval in result.unobserved)
-    incidents = (elected, unobserved, result.outages, result.returns, result.membership_changes)
-    return not result.fault_schedule and any(incidents)
+    """Return whether a run without a fault schedule had a `ClusterIncident` or write downtime; for ``ab``."""
+    return not result.fault_schedule and bool(incidents_in(result) or result.outages)
 
 
 def ran_as_planned(result: ScenarioResult) -> bool:
@@ -45,4 +61,4 @@ def ran_as_planned(result: ScenarioResult) -> bool:
 
 def can_be_baseline(result: ScenarioResult) -> bool:
     """Return whether the run's settings alone describe it, so that a run with equal settings measures the same."""
-    return ran_as_planned(result) and not had_unplanned_incident(result)
+    return ran_as_planned(result) and bool(result.fault_schedule or not incidents_in(result))

@@ -6,10 +6,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from confman_tui import __version__
+from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
 from confman_tui.results.comparison.new_nodes import new_nodes_text
 from confman_tui.results.comparison.text import more_failures_text, overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
+from confman_tui.results.node_timings import timings_document
 
 _ESTIMATES = ("old", "new", "shift", "shift_low", "shift_high", "change", "change_low", "change_high")
 
@@ -19,6 +21,7 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
     document: dict[str, Any] = {
         "version": __version__,
         "verdict": str(overall_verdict(comparisons)),
+        "answer": overall_answer(comparisons, problems),
         "worse": any(one.is_worse for one in comparisons),
         "comparisons": [comparison_document(one) for one in comparisons],
     }
@@ -31,6 +34,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
     on_new_nodes = new_nodes_text(comparison.old.manifests, comparison.new.manifests)
     return {
         "name": comparison.name,
+        "step": comparison.step,
         "old": _side_json(comparison.old),
         "new": _side_json(comparison.new),
         "not_comparable": list(comparison.not_comparable),
@@ -55,6 +59,7 @@ def _side_json(side: Side) -> dict[str, Any]:
         "samples": side.samples,
         "start": iso(side.started, "microseconds"),
         "entries_before": rounded(side.entries_before, 1),
+        "node_timings": timings_document(side.node_timings),
     }
 
 
@@ -74,6 +79,9 @@ def _metric_json(compared: MetricComparison) -> dict[str, Any]:
         "p": rounded(compared.p),
         "p_together": rounded(compared.adjusted_p),
         "verdict": str(compared.verdict),
+        "factor": rounded(compared.ratio.factor) if compared.ratio else None,
+        "factor_needed": rounded(compared.ratio.needed) if compared.ratio else None,
+        "factor_raised_by": list(map(str, compared.ratio.handicaps)) if compared.ratio else [],
         "old_values": [rounded(value) for value in compared.old_values],
         "new_values": [rounded(value) for value in compared.new_values],
     }

@@ -66,15 +66,18 @@ def _untested(metric: ComparedMetric, old: tuple[float, ...], new: tuple[float, 
     if before is None or after is None:
         return compared
     compared = replace(compared, shift=after - before)
-    if not (_ranges_are_apart(metric, old, new) and _exceeds_drift(metric, *sorted((before, after)))):
+    if not (have_ranges(metric, old, new) and are_apart(old, new) and _exceeds_drift(metric, *sorted((before, after)))):
         return compared
     return replace(compared, verdict=metric.verdict_on(after - before))
 
 
-def _ranges_are_apart(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> bool:
-    """Return whether the ranges don't overlap. Two runs a side make a range of means; other metrics scatter more."""
-    enough = min(len(old), len(new)) >= (2 if metric.method is SignificanceTest.WELCH else 3)
-    return enough and (max(old) < min(new) or max(new) < min(old))
+def have_ranges(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> bool:
+    """Two runs a side make a range of means; other metrics scatter more."""
+    return min(len(old), len(new)) >= (2 if metric.method is SignificanceTest.WELCH else 3)
+
+
+def are_apart(old: Sequence[float], new: Sequence[float]) -> bool:
+    return max(old) < min(new) or max(new) < min(old)
 
 
 def _exceeds_drift(metric: ComparedMetric, low: float, high: float) -> bool:

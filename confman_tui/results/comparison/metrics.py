@@ -8,6 +8,7 @@ from statistics import fmean, median
 
 from confman_tui.elections.election import Election
 from confman_tui.results import metrics as table
+from confman_tui.results.comparison.conditions import RunConditions
 from confman_tui.results.comparison.model import (
     ComparedMetric,
     ComparisonUnit,
@@ -69,6 +70,8 @@ class Sample:
     """The names of the metrics whose true value may be higher."""
     rps_by_earlier_rule: float | None = None
     """The throughput as 0.9.0 computed it; None unless the run has a measured window."""
+    conditions: RunConditions | None = None
+    """Set for the runs of a scenario that ``compare`` reads."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from enum import StrEnum
+from enum import IntEnum, StrEnum, auto
 from typing import Literal
 
 from confman_tui.core.errors import UsageError
+from confman_tui.results.comparison.conditions import RunConditions
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.node_timings import NodeTimings, median_timings
 
 OldOrNew = Literal["old", "new"]
 SMALL_CHANGE = 0.05
@@ -21,7 +23,7 @@ class ComparisonVerdict(StrEnum):
     NO_DIFFERENCE = "no difference shown"
     """The change is within the run-to-run noise, or too small to matter; the runs may still differ."""
     TOO_FEW = "too few runs to say"
-    """There are so few runs that no change, however large, could be distinguished from chance."""
+    """The runs are too few for a test, and the change is not one that `large_changes` decides."""
     NOT_SEPARATED = "not separated from drift"
     """The sides did not take turns often enough, so the change may be the machine's."""
     KEYS_DIFFER = "key counts differ"
@@ -32,6 +34,54 @@ class ComparisonVerdict(StrEnum):
     """The lower of the two values may really be the higher one."""
     RULES_DIFFER = "measured differently"
     """The slower side is of a release that also counted start-up or warm-up as latency."""
+
+
+UNDECIDED_VERDICTS = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
+
+
+class Handicap(StrEnum):
+    """What could have slowed a side, other than the change."""
+
+    NEW_NODES = "new_nodes"
+    BUSY_MACHINE = "busy_machine"
+    READ_ROLE = "read_role"
+    MORE_KEYS = "more_keys"
+
+
+@dataclass(frozen=True, slots=True)
+class SpeedRatio:
+    """By what ``factor`` one side was slower, and what is ``needed`` for a verdict without a test."""
+
+    factor: float
+    slower_side: OldOrNew
+    needed: float
+    handicaps: tuple[Handicap, ...]
+    """Those of the slower side, which have raised ``needed``."""
+
+    @property
+    def is_large(self) -> bool:
+        return self.factor >= self.needed
+
+
+class NoteRank(IntEnum):
+    """The order in which notes get one of the overview's few places."""
+
+    NODE_TIMINGS = auto()
+    CLUSTER = auto()
+    HANDICAP = auto()
+    FLAWED_RUN = auto()
+    PACE = auto()
+    KEYS = auto()
+    MINOR = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class ComparisonNote:
+    text: str
+    brief: str = ""
+    """The overview's form, without what differs from run to run; empty if the overview leaves the note out."""
+    rank: NoteRank = NoteRank.MINOR
+    side: OldOrNew | None = None
 
 
 class ComparisonUnit(StrEnum):
@@ -109,6 +159,8 @@ class MetricComparison:
     """In an experiment: how many pairs would probably find `ComparedMetric.small_change`."""
     old_is_lower_bound: bool = False
     new_is_lower_bound: bool = False
+    ratio: SpeedRatio | None = None
+    """Set if no test could decide, and the rule for large changes covers the metric and the runs."""
 
     @property
     def better_side(self) -> OldOrNew | None:
@@ -157,7 +209,20 @@ class Side:
     samples: int = 0
     """How many independent samples the runs make."""
     p99_us: float | None = None
-    """The median of the scenario runs' p99 over all kinds of requests, even if it is not among the compared metrics."""
+    p50_us: float | None = None
+    """The medians of the scenario's runs over all kinds of requests, even if those are no compared metrics."""
+    lost: int = 0
+    """Acknowledged writes that were lost or diverged."""
+    conditions: tuple[RunConditions, ...] = ()
+    """Of each run of a scenario; empty for drills, capacity searches and experiments."""
+
+    @property
+    def pacer(self) -> str:
+        return next((run.pacer for run in self.conditions if run.pacer), "")
+
+    @property
+    def node_timings(self) -> NodeTimings:
+        return median_timings([run.node_timings for run in self.conditions])
 
     @property
     def title(self) -> str:
@@ -184,6 +249,18 @@ class RunComparison:
     side_names: tuple[str, str] = ("old", "new")
     omitted_metrics_note: str = ""
     """The one of the ``notes`` that only explains which ``metrics`` are missing, if any."""
+    ranked_notes: tuple[ComparisonNote, ...] = ()
+    """The ``notes`` that the overview chooses from."""
+    step: str = ""
+    """The step of a series, such as ``10 KB``, unless the name has it."""
+
+    @property
+    def title(self) -> str:
+        return f"{self.name} {self.step}".rstrip()
+
+    def is_capped(self, row: MetricComparison) -> bool:
+        """Return whether the row is a throughput that the load itself has set, which hides a change."""
+        return row.metric.name == "rps" and bool(self.old.pacer or self.new.pacer)
 
     def metrics_with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)

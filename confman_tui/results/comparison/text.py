@@ -1,4 +1,4 @@
-"""Words comparisons: values, changes, summaries and the overall answer, which JSON has too."""
+"""Words comparisons: values, changes and summaries, which JSON has too."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ from math import inf, log
 
 from confman_tui.core.text.numbers import plural_s, three_digits
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
+from confman_tui.results.comparison.large_changes import LARGE_FACTOR
 from confman_tui.results.comparison.model import (
     SMALL_CHANGE,
+    UNDECIDED_VERDICTS,
     ComparedMetric,
     ComparisonUnit,
     ComparisonVerdict,
@@ -44,8 +46,11 @@ DRIFT_LEGEND = (
     "better, worse without an interval: the ranges of the runs don't overlap, and the values differ by a factor of "
     f"more than {DRIFT_FACTOR:g} ({TAIL_DRIFT_FACTOR:g} for tail latency)"
 )
+LARGE_CHANGE_LEGEND = (
+    f"better, worse from few runs: throughput or p50 differs by a factor of {LARGE_FACTOR:g}, or by more if something "
+    "else could have slowed the slower side"
+)
 MIXED_ANSWER = "partly worse, partly better"
-_UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
 _WITHHELD = (ComparisonVerdict.FAILURES_DIFFER, ComparisonVerdict.LOWER_BOUND, ComparisonVerdict.RULES_DIFFER)
 _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
@@ -98,19 +103,9 @@ def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
     if found.issuperset(_CHANGED):
         return MIXED_ANSWER
     return next(
-        (one for one in (*_CHANGED, *_UNDECIDED, *_WITHHELD, ComparisonVerdict.NO_DIFFERENCE) if one in found),
+        (one for one in (*_CHANGED, *UNDECIDED_VERDICTS, *_WITHHELD, ComparisonVerdict.NO_DIFFERENCE) if one in found),
         "not compared",
     )
-
-
-def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    """Return the overall verdict, where it comes from and what casts doubt on it."""
-    verdict = overall_verdict(comparisons)
-    changed = [load.name for load in comparisons if any(metric.verdict in _CHANGED for metric in load.metrics)]
-    if changed and len(comparisons) > 1:
-        verdict = f"{verdict} in {', '.join(changed)}"
-    clauses = filter(None, (verdict, more_failures_text(comparisons), *_doubt_texts(comparisons, problems)))
-    return f"overall: {'; '.join(clauses)}"
 
 
 def more_failures_text(comparisons: Sequence[RunComparison]) -> str:
@@ -124,18 +119,8 @@ def more_failures_text(comparisons: Sequence[RunComparison]) -> str:
         return ""
     comparison, side, failed = max(found, key=lambda item: (item[1] == "new", abs(item[2].shift or 0.0)))
     old, new = value_texts(failed)
-    where = f" in {comparison.name}" if len(comparisons) > 1 else ""
+    where = f" in {comparison.title}" if len(comparisons) > 1 else ""
     return f"failed requests {'rose' if side == 'new' else 'fell'} from {old} to {new} %{where}"
-
-
-def _doubt_texts(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> list[str]:
-    doubts = {
-        "some runs failed": any(comparison.failures for comparison in comparisons),
-        "the runs are not comparable": any(comparison.not_comparable for comparison in comparisons),
-        "some runs were not compared": bool(problems),
-        "no verdict where key counts differ": 0 < sum(map(has_other_key_counts, comparisons)) < len(comparisons),
-    }
-    return [text for text, applies in doubts.items() if applies]
 
 
 def main_change_texts(
@@ -145,15 +130,15 @@ def main_change_texts(
     the first main metrics. Of several scenarios, the largest changes are named, and among them the worst. Only a metric
     that ``matters`` is named."""
     rows = [(comparison, row) for comparison in comparisons for row in _telling_rows(comparison) if matters(row.metric)]
-    rows.sort(key=lambda pair: _rank_of(pair[1].metric))
+    rows.sort(key=lambda pair: _rank_of(*pair))
     if rows and len(comparisons) > 1:
-        rows.sort(key=lambda pair: (_rank_of(pair[1].metric), -_size_of_change(pair[1])))
+        rows.sort(key=lambda pair: (_rank_of(*pair), -_size_of_change(pair[1])))
         first_metric = rows[0][1].metric
         worst = next((pair for pair in rows if pair[1].metric == first_metric and _points_to_worse(pair[1])), None)
         rows.sort(key=lambda pair: pair is not worst)
 
     def text(comparison: RunComparison, row: MetricComparison) -> str:
-        where = f" in {comparison.name}" if len(comparisons) > 1 else ""
+        where = f" in {comparison.title}" if len(comparisons) > 1 else ""
         return f"{row.metric.label} {change_text(row)}{where}"
 
     worse, better = (
@@ -173,8 +158,14 @@ def _telling_rows(comparison: RunComparison) -> list[MetricComparison]:
     return [row for row in comparison.metrics if row.verdict in _CHANGED and row.metric.name != "failed"]
 
 
-def _rank_of(metric: ComparedMetric) -> int:
-    return _HEADLINE_METRICS.index(metric.name) if metric.name in _HEADLINE_METRICS else len(_HEADLINE_METRICS)
+def _rank_of(comparison: RunComparison, row: MetricComparison) -> int:
+    """Where the load caps throughput, the p50 takes its place."""
+    name = row.metric.name
+    if comparison.is_capped(row):
+        name = "p50_us"
+    elif name.endswith("p50_us") and any(map(comparison.is_capped, comparison.metrics)):
+        name = "rps"
+    return _HEADLINE_METRICS.index(name) if name in _HEADLINE_METRICS else len(_HEADLINE_METRICS)
 
 
 def _points_to_worse(compared: MetricComparison) -> bool:
@@ -196,11 +187,12 @@ def _size_of_change(compared: MetricComparison) -> float:
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
     """Explain how the verdicts of these comparisons were reached."""
     lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
-    without_verdict = (ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
-    drifting = any(
-        not comparison.is_tested and _common_verdict(comparison) not in without_verdict for comparison in comparisons
-    )
-    return [*lines, DRIFT_LEGEND] if drifting else lines
+    untested = [row for comparison in comparisons if not comparison.is_tested for row in comparison.metrics]
+    if any(row.verdict is ComparisonVerdict.NOT_SEPARATED or (row.better_side and not row.ratio) for row in untested):
+        lines.append(DRIFT_LEGEND)
+    if any(row.ratio for comparison in comparisons for row in comparison.metrics):
+        lines.append(LARGE_CHANGE_LEGEND)
+    return lines
 
 
 def _common_verdict(comparison: RunComparison) -> ComparisonVerdict | None:
@@ -210,7 +202,7 @@ def _common_verdict(comparison: RunComparison) -> ComparisonVerdict | None:
 
 def is_undecided(comparison: RunComparison) -> bool:
     """Return whether no metric could be decided, all for the same reason."""
-    return _common_verdict(comparison) in _UNDECIDED
+    return _common_verdict(comparison) in UNDECIDED_VERDICTS
 
 
 def has_other_key_counts(comparison: RunComparison) -> bool:
@@ -227,18 +219,18 @@ def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str
     def listed(rows: Iterable[MetricComparison]) -> str:
         return ", ".join(f"{row.metric.label} {change_text(row)}" if with_changes else row.metric.label for row in rows)
 
-    if (common := _common_verdict(comparison)) in _UNDECIDED:
+    if (common := _common_verdict(comparison)) in UNDECIDED_VERDICTS:
         main = [row for row in comparison.metrics if row.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
         changes = f"{listed(main)}; " if with_changes else ""
         too_few = "too few pairs to say" if comparison.old.sample_kind == "sample" else "too few runs to tell"
-        if common is ComparisonVerdict.KEYS_DIFFER:
+        if has_other_key_counts(comparison):
             return f"{comparison.name}: {changes}no verdict, {common}: {key_counts_text(comparison)}"
         return f"{comparison.name}: {changes}{too_few if common is ComparisonVerdict.TOO_FEW else common}"
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
         if rows := comparison.metrics_with_verdict(verdict):
             parts.append(f"{verdict}: {listed(sorted(rows, key=lambda row: row.metric.name not in _MAIN_METRICS))}")
-    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *_UNDECIDED, *_WITHHELD):
+    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *UNDECIDED_VERDICTS, *_WITHHELD):
         if count := len(comparison.metrics_with_verdict(verdict)):
             whole = count == len(comparison.metrics)
             parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")
@@ -268,15 +260,11 @@ def side_text(side_name: str, side: Side) -> str:
 
 def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
     return "; ".join(
-        f"{one.name}: {', '.join(found.metric.label for found in one.metrics_with_verdict(ComparisonVerdict.WORSE))}"
+        f"{one.title}: {', '.join(found.metric.label for found in one.metrics_with_verdict(ComparisonVerdict.WORSE))}"
         for one in comparisons
         if one.is_worse
     )
 
 
 def side_lines(comparison: RunComparison) -> list[str]:
-    """Describe the old and the new runs, and what differed between their clusters."""
-    lines = [side_text("old", comparison.old), side_text("new", comparison.new)]
-    if comparison.cluster_differences:
-        lines.append(f"what differed: {'; '.join(comparison.cluster_differences)}")
-    return lines
+    return [side_text("old", comparison.old), side_text("new", comparison.new)]

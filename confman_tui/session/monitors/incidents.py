@@ -26,6 +26,7 @@ from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.events import (
@@ -67,6 +68,8 @@ class IncidentTracker(ChangeListener):
     ) -> None:
         """``election_timeout_ms`` is the range that this program has given the nodes, if it has. ``owns_nodes``:
         whether it runs them, so that nobody else can restart them."""
+        self.snapshots: SnapshotLog | None = None
+        """That of the current run."""
         self._owns_nodes = owns_nodes
         self._monitor = monitor
         self.injector = injector
@@ -120,6 +123,8 @@ class IncidentTracker(ChangeListener):
         match event:
             case RaftEventsLogged(events):
                 self._records.sources.add_logged(events)
+                if self.snapshots is not None:
+                    self.snapshots.add_logged(events, self._monitor.view.leader)
                 return  # the front ends get them as part of an election
             case LogSourcesChanged(sources, at):
                 self._records.sources.set_log_sources(sources, at)

@@ -242,6 +242,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     cluster.monitor.recorder.set_request_timeout(run.plan.request_timeout_s)
     cluster.monitor.start_recording(probe_interval_s(run.plan))
     session.set_run(run)
+    cluster.incidents.snapshots = run.snapshots
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
     canaries = asyncio.create_task(write_canaries(cluster, run, session.clock), name="canaries")
@@ -252,6 +253,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
         canaries.cancel()
         recount.cancel()
         session.set_run(None)
+        cluster.incidents.snapshots = None
         run.streams.close()
         cluster.read_check.abort()
         if cluster.monitor.recording_writes:

@@ -30,9 +30,10 @@ from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.model import NodeMetrics, ScenarioResult, Trend
+from confman_tui.results.model import NodeMetrics, ReadRole, ScenarioResult, Trend, read_role_of
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import NodeNames, display_names
+from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
@@ -124,6 +125,7 @@ class ScenarioRun:
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.nodes = RunNodes(clock(), NodeNames(cluster.monitor.health.tracker.chosen_names))
+        self.snapshots = SnapshotLog()
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         """Runs the workload's watchers and leases."""
         self.settings = settings
@@ -221,6 +223,7 @@ class ScenarioRun:
             self._files.write_latencies(sample)
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
         self._trend.add(sample)
+        self.snapshots.add_second(sample)
         self._stop_before_quota_is_full(sample)
         self.failures.record(sample)
         if self.progress is not None and not self.plan.workload.locustfile:  # whose requests only it can repeat
@@ -397,7 +400,16 @@ class ScenarioRun:
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),
             node_names=display_names(self._monitor.nodes, self._monitor.health.current),
             node_times=node_times(self.timeline, began, self._clock()),
+            read_role=self._read_role(result),
+            snapshots=self.snapshots.between(outcome.started, outcome.ended),
         )
+
+    def _read_role(self, result: ScenarioResult) -> ReadRole | None:
+        nodes_read = {totals.node for totals in result.outcome.by_node if totals.reads}
+        had_election = any(not election.stalled for election in result.elections)
+        if had_election or not nodes_read.issubset(self._monitor.membership.endpoints_without_proxies):
+            return None
+        return read_role_of(nodes_read, self._monitor.view.leader)
 
     def _recoveries(self) -> tuple[NodeRecovery, ...]:
         """Return the nodes' recoveries, with the steps so far of those that are still being measured."""

@@ -21,7 +21,8 @@ from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import lower_bounds_in, values_in
-from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillEnded, NodeMetrics, ReadRole, RunSeries, ScenarioResult, read_role_of
+from confman_tui.results.node_timings import node_timings_of, timings_document
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import spread_by_metric
@@ -90,6 +91,9 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "generator": _generator_document(result.generator),
         "watch": _monitoring_document(result.watch),
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
+        "node_timings": timings_document(node_timings_of(result)),
+        "snapshots": to_json(result.snapshots),
+        "read_role": result.read_role,
         "node_resources": to_json(result.node_resources),
         "thresholds": to_json(result.thresholds),
         **verdict_and_findings_document(result),
@@ -380,6 +384,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     strict = {"strict": settings.get("strict", False), "strict_reads": settings.get("check_reads") == "strict"}
     return {
         **strict,
+        "read_role": _read_role_in_early_version(document),
         **document,
         "scenario": "" if scenario == document["name"] else scenario,
         "outcome": _outcome_fields(document),
@@ -403,6 +408,14 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
         "parts": [result_fields(part) for part in document.get("parts", ())],
     }
+
+
+def _read_role_in_early_version(document: Mapping[str, Any]) -> ReadRole | None:
+    """Up to 0.9.0, only the leader at the run's end was saved."""
+    if document["elections"] or document.get("by_member"):
+        return None
+    nodes_read = [node["node"] for node in document.get("by_node", ()) if node["reads"]]
+    return read_role_of(nodes_read, document.get("cluster", {}).get("leader"))
 
 
 def _convert_if_present(

@@ -22,6 +22,7 @@ from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import NoticeGiven, Phase, ProgressMade
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import RUNS
+from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.actions.shutdown_notices import is_in_summary
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
@@ -71,10 +72,15 @@ class QuitActions(BaseApp):
         run_id = result.id_to_show
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
         if len(result.parts) > 1:
-            return session_text(session_page(result, earlier_runs), details_in, terminal)
+            return session_text(session_page(result, earlier_runs), details_in, terminal, self._comparison_page(result))
         pages = command_pages(result)
         text = brief_text(pages, details_in, terminal)
         return with_verdict_in_view(text, pages[0], terminal) if pages and terminal is not PLAIN else text
+
+    def _comparison_page(self, result: CommandResult) -> ResultPage | None:
+        from confman_tui.presentation.commands.compared_suites import overview_of_last_suite  # not needed at the start
+
+        return overview_of_last_suite(RunStore(self.options.output_dir), {run.run_id for run in result.runs})
 
     def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
         """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said

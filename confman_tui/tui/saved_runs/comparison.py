@@ -1,4 +1,4 @@
-"""The dialog that compares two runs: a verdict per metric, then latency graphs and elections on common scales."""
+"""The details of two compared runs: a verdict per metric, then latency graphs and elections on common scales."""
 
 from __future__ import annotations
 
@@ -39,7 +39,8 @@ class ComparisonDialog(ResultDialog):
         self._report = write_report
         problems = tuple(problem for run in (*runs.old, *runs.new) for problem in run.problems)
         reset_key = cast(DialogHost, self.app).shown_key("put_back")
-        self._page = replace(comparison_page([runs.comparison], reset_key=reset_key), file_problems=problems)
+        page = comparison_page([runs.comparison], reset_key=reset_key, with_graphs=False)
+        self._page = replace(page, file_problems=problems)
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
@@ -50,7 +51,8 @@ class ComparisonDialog(ResultDialog):
         self._report(self._runs.chosen)
 
     def update_content(self) -> None:
-        runs, (differed, metrics, *others) = self._runs, self._page.sections
+        runs = self._runs
+        _overview, differed, metrics, *others = self._page.sections
         self.write("verdict", head_block(self._page), metrics)
         self.draw(self._graphs)
         elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}

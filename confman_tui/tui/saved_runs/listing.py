@@ -150,6 +150,8 @@ def _run_name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
     name = clean(row.manifest.shown_name, 60)
+    if row.suite is not None:
+        name = f"{name} {clean(row.manifest.git_commit[:7])}".rstrip()
     if row.step_count:
         arrow = "▾" if row.is_expanded else "▸"
         return fit(f"{arrow} {name} ({row.step_count})", width)
@@ -288,7 +290,7 @@ def details_line(row: RunRow) -> str:
         return clean(row.read_error or f"{row.id} can't be read", 400)
     parts = step_count_text(run, row.step_count) if row.step_count else ""
     if row.suite is not None:
-        parts = numbers.counted(len(row.suite.last_repeats), "scenario")
+        parts = f"{numbers.counted(len(row.suite.last_repeats), 'scenario')}, speed of {row.suite.fastest_scenario}"
     pieces = [parts, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:

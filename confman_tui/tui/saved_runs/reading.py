@@ -8,18 +8,23 @@ from pathlib import Path
 from threading import Event as Stop
 
 from confman_tui.core.errors import UsageError
-from confman_tui.presentation.commands.compare import compare_all
+from confman_tui.presentation.commands.compared_suites import (
+    ComparedSuites,
+    NoComparableRunError,
+    compare_suites,
+    obstacle_text,
+    suite_and_candidates,
+)
 from confman_tui.presentation.commands.report_files import HTML, render_comparison, report_text, save_report_text
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.suites import Suite, suites_among
+from confman_tui.results.suites import suites_among
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded, ScenarioEnded
 from confman_tui.storage.files.output_folder import ResultsError
-from confman_tui.storage.previous_suite import MAX_SUITES_TRIED, last_comparable_suite
 from confman_tui.storage.runs.loader import OpenedRun, open_run
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
@@ -28,10 +33,6 @@ from confman_tui.tui.time_series.store import History
 
 MAX_RUNS_TRIED = 100
 """How many earlier runs of a scenario are read to find a comparable one."""
-
-
-class NoComparableRunError(UsageError):
-    pass
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,15 +52,6 @@ class ComparedRuns:
     new: tuple[OpenedRun, ...]
     chosen: tuple[StoredRun, StoredRun]
     """The two runs that the user selected, without their repeats."""
-
-
-@dataclass(frozen=True, slots=True)
-class ComparedSuites:
-    comparisons: tuple[RunComparison, ...]
-    problems: tuple[str, ...]
-    """Why scenarios were left out."""
-    runs: tuple[StoredRun, ...]
-    """Those of both sides."""
 
 
 def list_runs(store: RunStore) -> SavedRunList:
@@ -103,42 +95,7 @@ def load_suite_comparison(store: RunStore, old: Sequence[StoredRun], new: Sequen
     """Compare two suites, each with the other runs of its label. Raises `UsageError` if no scenario is comparable."""
     before = [repeat for run in old for repeat in _with_repeats(store, run, new[0])]
     after = [repeat for run in new for repeat in _with_repeats(store, run, old[0])]
-    return _compared_suites(before, after)
-
-
-def _compared_suites(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSuites:
-    comparisons, problems = compare_all(old, new)
-    return ComparedSuites(tuple(comparisons), tuple(problems), (*old, *new))
-
-
-def compare_with_previous_suite(store: RunStore, suite_id: str) -> ComparedSuites:
-    """Compare a suite with the one from which the dashboard's table shows the changes or, without one, with the latest
-    that ``compare`` accepts. Raises `NoComparableRunError`, which says what rules out the latest."""
-    own, earlier = _suite_and_candidates(store, suite_id)
-    obstacles = []
-    for other in earlier:
-        try:
-            return _compared_suites(store.stored(other.runs), store.stored(own.runs))
-        except UsageError as error:
-            obstacles.append(error)
-    if not obstacles:
-        raise NoComparableRunError("Nothing to compare with: no earlier suite is saved. Run it again after a change.")
-    raise NoComparableRunError(f"No earlier suite is comparable. {_obstacle_text(obstacles[0])}.")
-
-
-def _suite_and_candidates(store: RunStore, suite_id: str) -> tuple[Suite, list[Suite]]:
-    """Return the suite, and the earlier ones in the order in which they are tried."""
-    suites = suites_among(store.runs())
-    own = next(suite for suite in suites if suite.id == suite_id)
-    earlier = [suite for suite in suites if suite.started < own.started]
-    best = last_comparable_suite(store, earlier, own.runs[0], own.last_repeats)
-    return own, [*filter(None, [best]), *earlier[:MAX_SUITES_TRIED]]
-
-
-def _obstacle_text(error: UsageError) -> str:
-    if isinstance(error, NotComparableError):
-        return f"The previous one differs in {'; '.join(error.reasons)}: {error.remedy}"
-    return str(error)
+    return compare_suites(before, after)
 
 
 def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
@@ -152,14 +109,14 @@ def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
         if other.kind == own.kind and other.started < own.started and not (own.group and other.group == own.group)
     ]
     if own.suite:
-        _, suites = _suite_and_candidates(store, own.suite)
+        _, suites = suite_and_candidates(store, suites_among(store.runs()), own.suite)
         earlier.sort(key=lambda other: not (suites and other.suite == suites[0].id))
     obstacles = []
     for other in run.siblings(earlier[:MAX_RUNS_TRIED]):
         try:
             compare_runs(_with_repeats(store, other, run), _with_repeats(store, run, other))
         except UsageError as error:
-            obstacles.append(_obstacle_text(error))
+            obstacles.append(obstacle_text(error))
         else:
             return other
     if not obstacles:

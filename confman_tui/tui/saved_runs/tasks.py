@@ -18,6 +18,11 @@ from textual.widgets import Static
 from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.commands.compared_suites import (
+    ComparedSuites,
+    NoComparableRunError,
+    compare_with_previous_suite,
+)
 from confman_tui.presentation.commands.run_listing import page_of_suite
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.model import RunComparison
@@ -27,12 +32,14 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.border import CLOSE
 from confman_tui.tui.saved_runs import reading
 from confman_tui.tui.saved_runs.comparison import ComparisonDialog
+from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from confman_tui.tui.saved_runs.suite_dialog import SuiteDialog
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.text import clean
 
-_Comparison = RunComparison | reading.ComparedSuites
+_Comparison = RunComparison | ComparedSuites
 _Read = TypeVar("_Read")
+_MAX_WAIT_NOTICE_S = 60.0
 
 
 class ReportPathDialog(Dialog[None]):
@@ -67,7 +74,7 @@ class SavedRunTasks:
         async def guarded() -> None:
             try:
                 await task
-            except reading.NoComparableRunError as error:
+            except NoComparableRunError as error:
                 self.show_toast(str(error), "warning")
             except UsageError as error:
                 self.show_toast(str(error), "error")
@@ -76,11 +83,20 @@ class SavedRunTasks:
 
         self.screen.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True)
 
-    def read_and_show(self, read: Callable[[], _Read], dialog_of: Callable[[_Read], Dialog[None]], group: str) -> None:
-        """Call ``read`` on a thread, and open the dialog of its result; or say why nothing may be read now."""
+    def read_and_show(
+        self, read: Callable[[], _Read], dialog_of: Callable[[_Read], Dialog[None]], group: str, meanwhile: str = ""
+    ) -> None:
+        """Call ``read`` on a thread, and open the dialog of its result; or say why nothing may be read now.
+        ``meanwhile`` is shown until then."""
 
         async def work() -> None:
-            found = await in_daemon_thread(read, "saved runs")
+            if meanwhile:
+                self.screen.notify(meanwhile, timeout=_MAX_WAIT_NOTICE_S)
+            try:
+                found = await in_daemon_thread(read, "saved runs")
+            finally:
+                if meanwhile:
+                    self.screen.app.clear_notifications()
             self.screen.app.push_screen(dialog_of(found))
 
         if (reason := self.why_reading_is_blocked()) is None:
@@ -89,27 +105,40 @@ class SavedRunTasks:
             self.show_toast(reason, "warning")
 
     def compare(self, old: StoredRun, new: StoredRun) -> None:
-        self.read_and_show(lambda: reading.load_comparison(self.store, old, new), self._comparison_dialog, "compare")
+        self._compare(lambda: reading.load_comparison(self.store, old, new))
 
     def compare_suites(self, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
-        self.read_and_show(
-            lambda: reading.load_suite_comparison(self.store, old, new), self._comparison_dialog, "compare"
-        )
+        self._compare(lambda: reading.load_suite_comparison(self.store, old, new))
 
     def compare_with_previous(self, run_id: str, *, with_its_suite: bool = False) -> None:
-        def load() -> reading.ComparedRuns | reading.ComparedSuites:
+        def load() -> reading.ComparedRuns | ComparedSuites:
             run = self.store.find(run_id)
             if with_its_suite and run.manifest.suite:
-                return reading.compare_with_previous_suite(self.store, run.manifest.suite)
+                return compare_with_previous_suite(self.store, run.manifest.suite)
             return reading.load_comparison(self.store, reading.previous_comparable_run(self.store, run), run)
 
-        self.read_and_show(load, self._comparison_dialog, "compare")
+        self._compare(load)
 
-    def _comparison_dialog(self, compared: reading.ComparedRuns | reading.ComparedSuites) -> Dialog[None]:
-        if isinstance(compared, reading.ComparedRuns):
-            return ComparisonDialog(compared, self.renderer, partial(self.report, comparison=compared.comparison))
-        page = comparison_page(compared.comparisons, compared.problems)
-        return SuiteDialog("suites compared", page, self.renderer, partial(self.report, compared.runs, compared))
+    def _compare(self, load: Callable[[], reading.ComparedRuns | ComparedSuites]) -> None:
+        self.read_and_show(load, self._comparison_dialog, "compare", meanwhile="Comparing…")
+
+    def _comparison_dialog(self, compared: reading.ComparedRuns | ComparedSuites) -> Dialog[None]:
+        if isinstance(compared, ComparedSuites):
+            return self._dialog_of_suites(compared)
+        report = partial(self.report, comparison=compared.comparison)
+        details = partial(ComparisonDialog, compared, self.renderer, report)
+        return ComparisonOverviewDialog(
+            [compared.comparison], (), self.renderer, details, lambda: report(compared.chosen)
+        )
+
+    def _dialog_of_suites(self, compared: ComparedSuites) -> Dialog[None]:
+        report = partial(self.report, compared.runs, compared)
+
+        def details() -> SuiteDialog:
+            page = comparison_page(compared.comparisons, compared.problems, with_graphs=False)
+            return SuiteDialog("all metrics and notes", page, self.renderer, report)
+
+        return ComparisonOverviewDialog(compared.comparisons, compared.problems, self.renderer, details, report)
 
     def open_suite(self, suite: Suite) -> None:
         def dialog_of(page: ResultPage) -> SuiteDialog:

@@ -25,6 +25,8 @@ SPARKLINE_WIDTH = 10
 _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
 _SPARKLINE_BOTTOM_S = 0.0005
 _SPARKLINE_MIN_TOP_S = 0.01
+_NOTABLE_APPLY_MS = 1.0
+"""On a card with no room for both, a faster apply gives way to the fsync time."""
 UNDONE_FAULT_DISPLAY_S = 30.0
 
 
@@ -201,8 +203,12 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, the
     campaigns = numbers.counted(current.to_candidate, "campaign", grouped=False)
     pre_votes = numbers.counted(current.pre_votes, "pre-vote", grouped=False)
     slow_applies = numbers.counted(current.slow_applies, "slow apply", plural="slow applies", grouped=False)
+    is_apply_fast = (current.applies.mean_ms or 0.0) < _NOTABLE_APPLY_MS
     parts = [
         _durations_part("heartbeat", current.heartbeats, theme, rank=PartRank.ESSENTIAL),
+        _durations_part(
+            "apply", current.applies, theme, rank=PartRank.SUPPORTING if is_apply_fast else PartRank.SECONDARY
+        ),
         _durations_part("fsync", current.flushes, theme, rank=PartRank.SECONDARY),
         Part(f"{current.pending} pending" if current.pending else "", theme.dim, rank=PartRank.EXTRA),
         Part(campaigns if current.to_candidate else "", theme.text, rank=PartRank.PRIMARY),
@@ -218,7 +224,8 @@ def _durations_part(name: str, durations: Durations, theme: ThemeStyles, *, rank
     if durations.mean_ms is None:
         return Part("")
     if durations.slowest_over_ms < SLOW_MS:
-        return Part(f"{name} {numbers.short_milliseconds(durations.mean_ms)}", theme.dim, rank=rank)
+        mean = numbers.short_milliseconds(durations.mean_ms) if durations.mean_ms >= 0.05 else "<0.1 ms"
+        return Part(f"{name} {mean}", theme.dim, rank=rank)
     if durations.p99_ms is None:
         return Part(f"▲ {name} over {numbers.short_milliseconds(durations.slowest_over_ms)}", theme.warn)
     return Part(f"▲ {name} p99 {numbers.short_milliseconds(durations.p99_ms)}", theme.warn)

@@ -117,7 +117,7 @@ def _result_fields(result: ScenarioResult) -> dict[str, str]:
 
 def throughput_change_of(result: ScenarioResult | None) -> Change | None:
     """Return the change in a run's requests per second, or None if no earlier run is comparable. If the key counts
-    differ, it has no known noise, and so is never called better or worse."""
+    differ, it has no known noise, so that only a large change is marked."""
     if result is None or (comparison := shown_comparison(result)) is None:
         return None
     change = next((change for change in comparison.changes if change.measure == "rps"), None)

@@ -63,17 +63,15 @@ def test_the_page_has_verdict_differences_table_and_graphs_in_this_order(tmp_pat
     two_labels(tmp_path, cluster=ClusterInfo(nodes=NODES, demo=True, fsync=True), git_commit="b" * 40)
     assert report(tmp_path, "before..after") == f"report: {tmp_path / 'report.html'}"
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
-    assert in_order(
-        page, "✗ overall: worse", "What differed", "fsync", "bbbbbbbbbb", "95 % interval", "Throughput by run"
-    )
+    assert in_order(page, "✗ worse: ", "fsync", "bbbbbbbbbb", "What differed", "95 % interval", "Throughput by run")
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert text == report(tmp_path, "before", "after", "--format", "markdown")
-    assert in_order(text, "## **❌ overall: worse**", "before → after", "| throughput req/s |", "| fsync | off | on |")
+    assert in_order(text, "## **❌ worse: ", "before → after", "| throughput req/s |", "| fsync | off | on |")
 
 
 def test_the_ids_of_two_labels_are_two_sides(tmp_path):
     text = report(tmp_path, *two_labels(tmp_path), "--format", "markdown")
-    assert text.startswith("## **❌ overall: worse** · throughput -25.2 %, p99 +32.7 %\n\nbefore → after")
+    assert text.startswith("## **❌ worse: p50 +28.4 %, p99 +32.7 %**\n\nbefore → after")
     assert text.count("| throughput req/s |") == 1
 
 
@@ -85,7 +83,11 @@ def test_another_load_needs_anyway(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("state", "verdict"), [("passed", "**✅ overall: better**"), ("failed", "**⚠️ overall: better; some runs failed**")]
+    ("state", "verdict"),
+    [
+        ("passed", "**✅ better: p50 -50.6 %, p99 -49.0 %**"),
+        ("failed", "**⚠️ better: p50 -50.6 %, p99 -49.0 %; some runs failed**"),
+    ],
 )
 def test_faster_runs_that_failed_are_not_shown_as_good(tmp_path, state, verdict):
     two_labels(tmp_path, slower=0.5, ended=ManifestMetrics(state=state, verdict="lost writes"))

@@ -49,7 +49,8 @@ def test_five_runs_a_side_with_a_longer_tail(tmp_path):
     assert p99.change_high is not None
     assert p99.change_low < p99.change < p99.change_high
     assert (len(p99.old_values), len(p99.new_values)) == (5, 5)
-    assert (found.name, found.old.runs, found.old.ids[0], found.notes) == ("write-10u", 5, "old-0", ())
+    assert (found.name, found.old.runs, found.old.ids[0]) == ("write-10u", 5, "old-0")
+    assert found.notes == ("think time caps req/s, so go by p50",)
     assert "the median shows no difference, the tail does" in summary_line(found)
 
 
@@ -62,9 +63,9 @@ def test_the_other_way_round_it_is_better(tmp_path):
 def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(1)), runs(tmp_path, "new", range(1, 2), slower=1.5))
     assert set(verdicts(found).values()) == {"too few runs to say"}
-    assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[0]
+    assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[-1]
     assert summary_line(found).startswith("write-10u: throughput ")
-    assert "verdict" not in comparison_text([found])
+    assert "1.6× slower; needs 2.5×" in comparison_text([found])
 
 
 def test_repeats_in_one_file_are_one_sample(tmp_path):

@@ -74,7 +74,7 @@ def test_two_invocations_show_their_numbers_and_only_warn(tmp_path, capsys, how)
     command = repeated_labels(tmp_path, **how)
     assert main(command) == 0
     out, err = capsys.readouterr()
-    assert out.startswith("overall: not separated from drift; ")
+    assert out.startswith("not separated from drift: ")
     assert "old: before, 5 runs (1 sample) from" in out
     assert "`confman-tui ab` alternates the sides" in " ".join(out.split())
     assert "\nthroughput req/s " in out
@@ -89,7 +89,7 @@ def test_two_invocations_show_their_numbers_and_only_warn(tmp_path, capsys, how)
 def test_a_change_beyond_the_margin_fails(tmp_path, capsys, how, metric):
     assert main(repeated_labels(tmp_path, **how)) == 8
     out, err = capsys.readouterr()
-    assert out.startswith("overall: worse; ")
+    assert out.startswith("worse: ")
     assert "a factor of more than 1.5" in " ".join(out.split())
     assert f"worse: write-10u: {metric}" in err
 

@@ -43,31 +43,28 @@ def compared(folder, name, slower, turns=1, old=None, new=None, anyway=False):
 
 
 def test_the_first_line_names_the_largest_change_and_one_table_follows(tmp_path):
-    slower = dict(zip(NAMES, (1.2, 0.5, 0.4, 1.7, 1.0), strict=True))
+    slower = dict(zip(NAMES, (1.2, 0.5, 0.6, 1.7, 1.0), strict=True))
     text = brief_text([compared(tmp_path, name, factor) for name, factor in slower.items()])
-    headline, table = text.split("\n\n")
-    assert re.search(r"too few runs to say · throughput -4\d\.\d % in read-10u,\s+throughput .* in read-1u", headline)
+    headline, table, sides = text.split("\n\n")
+    assert re.fullmatch(r"▲ too few runs to say: write-10u 2(\.1)?× as fast; needs 2.5×", headline)
     heading, *rows = table.splitlines()[:6]
-    assert heading.split() == ["scenario", "req/s", "change", "p99", "ms", "change", "failed", "%", "points"]
+    assert heading.split() == ["scenario", "req/s", "p50", "ms", "p99", "ms", "verdict"]
     assert [row.split()[0] for row in rows] == list(NAMES)
-    assert re.fullmatch(r"read-10u +[\d.]+→[\d.]+ +-4\d % +\d+→\d+ +\+\d+ % +0→0 +0", rows[3])
-    assert text.count("can't be distinguished") == 1
+    assert re.fullmatch(r"read-10u( +[\d.]+→[\d.]+){3} +1.7× slower; needs 2.5×", rows[3])
+    assert sides.endswith("run `confman-tui ab`")
     assert len(text.splitlines()) < 16
 
 
-def test_the_table_keeps_both_key_counts_on_one_line_in_80_columns(tmp_path):
-    comparisons = [compared(tmp_path, name, 0.02, old=(100, 1902), new=(100, 1180)) for name in NAMES]
-    assert len(re.findall(r"(?m)^\S+ +1,902→1,180 +[\d.]+→[\d,]+ .* % .* % +0→0( +0)?$", brief_text(comparisons))) == 5
-
-
-def test_only_a_scenario_with_a_verdict_has_all_its_metrics(tmp_path):
+def test_a_tested_scenario_has_its_verdict_in_its_row(tmp_path):
     text = brief_text([compared(tmp_path, "write-1u", 1.0, turns=5), compared(tmp_path, "read-1u", 2.0, turns=5)])
-    assert re.search(r"(?m)^read-1u .* worse$", text)
-    assert "\nread-1u: worse: throughput" in text
-    assert "\nwrite-1u:" not in text
+    assert re.search(r"(?m)^write-1u .* no difference shown\nread-1u .* worse: p50 \+[\d.]+ %$", text)
 
 
-def test_no_number_of_runs_gives_a_verdict_where_key_counts_differ(tmp_path):
+def test_a_tested_verdict_stands_if_the_slower_side_had_fewer_keys(tmp_path):
+    assert compared(tmp_path, "read-1u", 1.3, turns=5, old=(100, 900), new=(100, 540)).is_worse
+
+
+def test_no_number_of_runs_gives_a_verdict_that_the_key_counts_can_explain(tmp_path):
     comparison = compared(tmp_path, "read-1u", 0.5, turns=5, old=(100, 900), new=(100, 540))
     assert {metric.verdict for metric in comparison.metrics} == {ComparisonVerdict.KEYS_DIFFER}
     assert comparison.metric("rps").change == pytest.approx(1.0, abs=0.1)

@@ -5,9 +5,10 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.text import overall_answer, value_texts
+from confman_tui.results.comparison.text import value_texts
 from confman_tui.storage.previous_run import compared_with
 from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
 from tests.support.experiments import drifting_pairs, experiment_of, text_of
@@ -35,10 +36,10 @@ def test_the_side_with_more_failures_is_not_the_faster_one(tmp_path, count):
     broken = compare_runs(sound, failing)
     assert broken.metric("rps").verdict == "failures differ"
     assert "better" not in {row.verdict for row in broken.metrics}
-    assert "; failed requests rose from 0.00 to 10." in overall_answer([broken])
+    assert overall_answer([broken]).startswith("failed requests rose from 0.00 to 10.")
     repaired = compare_runs(failing, sound)
     assert not repaired.is_worse
-    assert "; failed requests fell from 10." in overall_answer([repaired])
+    assert overall_answer([repaired]).startswith("failed requests fell from 10.")
 
 
 def test_a_failing_side_can_still_be_slower(tmp_path):
@@ -49,7 +50,7 @@ def test_a_failing_side_can_still_be_slower(tmp_path):
 @pytest.mark.parametrize(("before", "after"), [(0, 1), (100, 200)])
 def test_a_stray_failure_or_an_equal_share_takes_no_verdict(tmp_path, before, after):
     compared = compare_runs(side(tmp_path, 0, failures=before), side(tmp_path, 10, slower=0.5, failures=after))
-    assert overall_answer([compared]) == "overall: better"
+    assert overall_answer([compared]) == "better: p50 -49.6 %, p99 -49.6 %"
 
 
 def test_an_experiment_names_the_failures_first_and_calls_nothing_better():

@@ -185,16 +185,22 @@ KILL_BY_KEY = RunFault(FaultKind.KILL, result_samples.NODES[0], 3.0, "you")
         {"faults": (replace(KILL_BY_KEY, kind=FaultKind.RESTART),)},
         {"faults": (replace(KILL_BY_KEY, step="kill leader @3s", not_done="there was no leader"),)},
         {"elections": (result_samples.election(fault=None),)},
-        {"outages": (Outage(result_samples.START, 2.0, 0.05),)},
         {"rate_changes": (RateChange(2.0, 50.0),)},
     ],
-    ids=["kill", "slow", "restart", "missed fault", "election", "outage", "rate"],
+    ids=["kill", "slow", "restart", "missed fault", "election", "rate"],
 )
 def test_a_disturbed_run_and_a_quiet_one_are_not_compared(tmp_path, changes, disturbed_first):
     runs = [result_samples.run(100), replace(result_samples.run(30), **changes)]
     first, second = reversed(runs) if disturbed_first else runs
     saved(first, tmp_path)
     assert against_previous(second, tmp_path).comparison is None
+
+
+def test_downtime_alone_takes_no_baseline_away(tmp_path):
+    saved(replace(result_samples.run(30), outages=(Outage(result_samples.START, 0.3, 0.05),)), tmp_path)
+    comparison = against_previous(result_samples.run(100), tmp_path).comparison
+    assert comparison.answer == "better: reads are 3.3× as fast"
+    assert [change.measure for change in comparison.changes if change.beyond_drift] == ["rps"]
 
 
 def test_a_much_longer_run_is_not_compared(tmp_path):

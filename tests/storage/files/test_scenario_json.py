@@ -37,7 +37,7 @@ _KEYS = {
     "": (
         "name scenario users duration_s entries_before requests failures failures_by_cause rps p50_us p95_us "
         "p99_us p999_us max_us elections verification files tier payload_bytes reads_ok writes_ok read_rps write_rps "
-        "operations named_requests workload protocol "
+        "operations named_requests workload protocol node_timings snapshots read_role "
         "p90_us p9999_us per_node reads by_node by_member redirected redirect_p50_us redirect_max_us rate rate_changes "
         "uncorrected not_started schedule_lag_s error_texts start end stopped_early invalid note trend opening "
         "request_timeout_s fsync warmup_s repeats repeated comparison generator_bound generator watch version cluster "
@@ -76,8 +76,8 @@ _KEYS = {
     ),
     "repeated": "rps p50_us p95_us p99_us max_us",
     "repeated.rps": "runs median min max mean stdev mad ci95_low ci95_high",
-    "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes more_failures",
-    "comparison.changes": "measure before after change noise within_noise",
+    "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes more_failures answer",
+    "comparison.changes": "measure before after change noise within_noise is_large",
     "generator_bound": "seconds reason advice since bottleneck",
     "outages": (
         "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts "

@@ -15,7 +15,7 @@ from confman_tui.tui.runners.app import ReturnedApp
 from confman_tui.tui.runners.earlier_results import carry_over
 from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.runners.run import make_runner_app
-from confman_tui.tui.saved_runs.comparison import ComparisonDialog
+from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.widgets.so_far import incidents_since
 from tests.support import experiments, hunts, screen_story
@@ -188,7 +188,7 @@ async def test_the_earlier_results_and_elections_open_after_a_hunt(tmp_path, ear
         await board.press("enter")
         await shows(board, "C compare")
         await board.press("escape", "C")
-        await until(lambda: isinstance(board.app.screen, ComparisonDialog))
+        await until(lambda: isinstance(board.app.screen, ComparisonOverviewDialog))
         await board.press("escape", "escape")
         await board.play(screen_story.election_run(board.clock.now + 1))
         assert board.app.state.rows["write-10u"].history is None

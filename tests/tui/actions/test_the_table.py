@@ -10,7 +10,7 @@ from confman_tui.session.running.capacity_search import run_capacity_search
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.tui.keys.keymap import name_of_shown_key
-from confman_tui.tui.saved_runs.comparison import ComparisonDialog
+from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from confman_tui.tui.saved_runs.tasks import ReportPathDialog
 from tests.support.screen import open_screen
 from tests.support.simulation.stories import simulated_story, split_after
@@ -128,7 +128,7 @@ async def test_details_compare_with_the_previous_comparable_run_and_write_a_repo
         await board.play(runs)
         await board.press("enter")
         await use("C compare")
-        await until(lambda: isinstance(board.app.screen, ComparisonDialog))
+        await until(lambda: isinstance(board.app.screen, ComparisonOverviewDialog))
         await shows(board, "throughput")
         assert "NOT COMPARABLE" not in board.text().upper()
         await use("esc close")

@@ -18,13 +18,15 @@ SIZES = [(60, 20), (120, 40)]
 
 
 async def compared(board):
-    """Mark the two newest runs and compare them."""
+    """Mark the two newest runs, compare them, and open the details."""
     await board.press("h")
     history = board.app.screen
     assert isinstance(history, HistoryScreen)
     await until(lambda: len(history.table.listed_rows) >= 2, "the runs read")
     await board.press("space", "space", "c")
-    await until(lambda: board.app.screen is not history or bool(board.toasts()), "the runs compared")
+    await until(lambda: board.app.screen is not history or set(board.toasts()) - {"Comparing…"}, "the runs compared")
+    if board.app.screen is not history:
+        await board.press("enter")
     await board.pilot.pause()
 
 
@@ -63,7 +65,7 @@ async def test_two_runs_side_by_side(tmp_path):
             box = screen.query_one(Box)
             await at_the_end(board, box)
             assert "█ takeover" in board.text(), "its last line"
-            await board.press("escape", "escape")
+            await board.press("escape", "escape", "escape")
             assert board.at_home()
 
 
@@ -79,16 +81,17 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         await until(lambda: len(history.table.listed_rows) == 8, "the runs read")
         await board.press("space", *["down"] * 4, "space", "c")
         await until(lambda: board.app.screen is not history, "the runs compared")
+        await board.press("enter")
         await board.drawn()
         text = whole_text(board)
         assert "old: before, 4 runs" in text
         assert "new: after, 4 runs" in text
-        assert "overall: worse · throughput -33.5 %" in text
+        assert "✗ worse: throughput -33.5 %" in text
         await board.press("o")
         await until((tmp_path / "report.html").exists, "the report written")
         page = (tmp_path / "report.html").read_text(encoding="utf-8")
         assert "<h2>before → after</h2>" in page
-        assert "throughput -33.5 %" in page
+        assert "✗ worse: throughput -33.5 %" in page
 
 
 async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path):
@@ -98,7 +101,7 @@ async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path)
         await compared(board)
         assert "▲ NOT COMPARABLE, compared anyway: users: 10 against 50" in board.text()
         assert "throughput" in board.text()
-        await board.press("escape", "escape")
+        await board.press("escape", "escape", "escape")
         drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))
         screen_runs.keep_drill(tmp_path, drill, START + 600)
         await compared(board)

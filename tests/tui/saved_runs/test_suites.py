@@ -5,13 +5,16 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.presentation.commands.compared_suites import compare_with_previous_suite
+from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import Change, Comparison
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.scenarios import GROUPS, by_name
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.tui.saved_runs.suite_dialog import SuiteDialog
+from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from confman_tui.tui.saved_runs.tasks import ReportPathDialog
+from confman_tui.tui.screens.dialog import Box
 from tests.support import screen_runs, screen_story
 from tests.support.screen import open_screen
 from tests.support.waiting import until
@@ -23,12 +26,14 @@ OLD_KEYS = (100, 270, 1_900, 1_900, 1_900)
 NEW_KEYS = (100, 260, 1_180, 1_180, 1_180)
 
 
-def keep_suite(folder, name, started, keys, slower=1.0):
+def keep_suite(folder, name, started, keys, slower=1.0, **fields):
     results = []
     for place, (scenario, key_count) in enumerate(zip(ALL, keys, strict=True)):
         result = screen_runs.result(scenario, started + 20 * place, slower=slower, election=False)
         result = replace(result, entries_before=key_count, users=by_name(scenario).users)
-        saved = screen_runs.keep(folder, result, suite=name, suite_entries_before=100, entries_before=key_count)
+        saved = screen_runs.keep(
+            folder, result, suite=name, suite_entries_before=100, entries_before=key_count, **fields
+        )
         results.append(replace(result, run_id=saved.id))
     return results
 
@@ -70,12 +75,32 @@ async def test_after_a_the_table_has_each_change_and_one_key_opens_the_compariso
         assert re.search(r"change since \d\d:\d\d \(this run had new nodes\)", text), text
 
         await board.press("C")
-        await opened(board, SuiteDialog)
-        await shows(board, "a row with keys has no verdict")
+        await opened(board, ComparisonOverviewDialog)
+        await shows(board, "requests of write-1u by latency")
+        await board.press("down", "down")
+        await shows(board, "requests of read-1u by latency")
+        await board.drawn()
+        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "fewer keys", "run `confman-tui ab`"))
+        assert board.app.screen.query_one(Box).max_scroll_y == 0
+        await board.press("c")
+        answer, _, heading, _, *rows = board.app.clipboard.splitlines()
+        assert answer.startswith("**⚠️ too few runs to say: ")
+        assert heading == "| scenario | req/s | p50 ms | p99 ms | verdict |"
+        assert [row.split()[1] for row in rows] == list(ALL)
+        assert "&#" not in board.app.clipboard
+        await board.press("enter")
+        await shows(board, "old: 5 runs from")
         await board.press("o")
         await opened(board, ReportPathDialog)
         report = board.app.screen.path.read_text()
     assert all(f"{name}: " in report for name in ALL)
+
+
+def test_after_a_changed_setting_a_suite_of_the_same_cluster_is_preferred(tmp_path):
+    keep_suite(tmp_path, "demo-suite", START - 900, OLD_KEYS, cluster=ClusterInfo(demo=True))
+    keep_suite(tmp_path, "etcd-suite", START - 500, OLD_KEYS, cluster=ClusterInfo(demo=True, system="etcd"))
+    keep_suite(tmp_path, "new-suite", START, OLD_KEYS, cluster=ClusterInfo(demo=True, rtt_ms=50))
+    assert compare_with_previous_suite(RunStore(tmp_path), "new-suite").runs[0].manifest.suite == "demo-suite"
 
 
 async def test_the_key_says_why_it_has_nothing_to_compare(tmp_path):
@@ -94,7 +119,7 @@ async def test_a_third_locustfile_moves_the_comparison_to_a_function_key(tmp_pat
     async with open_screen(tmp_path, locustfiles=locustfile_scenarios(map(str, paths), None)) as board:
         await run_suite(board, keep_two_suites(tmp_path))
         await board.press("f6")
-        await opened(board, SuiteDialog)
+        await opened(board, ComparisonOverviewDialog)
         await board.press("escape", "C")
         assert board.asked("run_scenarios")[-1] == ("run_scenarios", ("login",))
 
@@ -123,10 +148,25 @@ async def test_the_history_has_a_row_for_each_suite_and_acts_on_all_its_runs(tmp
         report = board.app.screen.path.read_text()
         assert all(result.run_id in report for result in new)
         await board.press("escape", "escape", "space", "c")
-        await opened(board, SuiteDialog)
-        await shows(board, "new: after, 5 runs")
+        await opened(board, ComparisonOverviewDialog)
+        await shows(board, "→ after, ")
 
         await board.press("escape", "d")
         await shows(board, "delete these 5 runs?")
         await board.press("y")
         await until(lambda: listed() == ["old-suite"], listed)
+
+
+@pytest.mark.parametrize("rows", [6, 9])
+async def test_many_rows_and_long_notes_leave_the_graph_on_a_small_screen(tmp_path, rows):
+    keep_two_suites(tmp_path)
+    first, *_ = compare_with_previous_suite(RunStore(tmp_path), "new-suite").comparisons
+    comparisons = [replace(first, step=f"{number} KB") for number in range(1, rows + 1)]
+    problems = [f"problem {number} " * 30 for number in range(5)]
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await board.app.push_screen(ComparisonOverviewDialog(comparisons, problems, board.app.renderer, None, None))
+        await board.press(*["down"] * rows)
+        await shows(board, f"requests of write-1u {rows} KB by latency")
+        assert f"▸ write-1u {rows} KB" in board.text()
+        assert board.text().count("▲ problem") == 3
+        assert board.app.screen.query_one(Box).max_scroll_y == 0

@@ -1,0 +1,88 @@
+"""Compares a suite with the one before it: for ``C``, for ``compare`` without runs, and when the dashboard ends."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+
+from confman_tui.core.errors import UsageError
+from confman_tui.presentation.building.comparisons import overview_page
+from confman_tui.presentation.commands.paired_runs import compare_all
+from confman_tui.presentation.page import ResultPage, Section
+from confman_tui.presentation.tables.comparison_notes import sides_title
+from confman_tui.results.comparison.model import NotComparableError, RunComparison
+from confman_tui.results.suites import Suite, suites_among
+from confman_tui.storage.previous_suite import MAX_SUITES_TRIED, last_comparable_suite
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+
+
+class NoComparableRunError(UsageError):
+    pass
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedSuites:
+    comparisons: tuple[RunComparison, ...]
+    problems: tuple[str, ...]
+    """Why scenarios were left out."""
+    runs: tuple[StoredRun, ...]
+    """Those of both sides."""
+
+
+def compare_suites(old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False) -> ComparedSuites:
+    comparisons, problems = compare_all(old, new, anyway=anyway)
+    return ComparedSuites(tuple(comparisons), tuple(problems), (*old, *new))
+
+
+def compare_with_previous_suite(store: RunStore, suite_id: str) -> ComparedSuites:
+    return compare_with_earlier(store, suites_among(store.runs()), suite_id)
+
+
+def compare_with_earlier(
+    store: RunStore, suites: Sequence[Suite], suite_id: str, *, anyway: bool = False
+) -> ComparedSuites:
+    """Compare one of the suites with that from which the dashboard's table shows the changes or, without one, with the
+    latest that ``compare`` accepts. Raises `NoComparableRunError`, which says what rules out the latest."""
+    own, earlier = suite_and_candidates(store, suites, suite_id)
+    obstacles = []
+    for other in earlier:
+        try:
+            return compare_suites(store.stored(other.runs), store.stored(own.runs), anyway=anyway)
+        except UsageError as error:
+            obstacles.append(error)
+    if not obstacles:
+        raise NoComparableRunError("Nothing to compare with: no earlier suite is saved. Run it again after a change.")
+    raise NoComparableRunError(f"No earlier suite is comparable. {obstacle_text(obstacles[0])}.")
+
+
+def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultPage | None:
+    """Compare the last suite among these runs as ``C`` does. Since nobody asked for it, return None if that fails, or
+    if the earlier suite measured another cluster."""
+    try:
+        suites = suites_among(store.runs())
+        own = next((suite for suite in suites if suite.runs[0].id in run_ids), None)
+        if own is None:
+            return None
+        compared = compare_with_earlier(store, suites, own.id)
+    except (UsageError, OSError):
+        return None
+    if len({run.manifest.cluster.name for run in compared.runs}) > 1:
+        return None
+    page = overview_page(compared.comparisons, compared.problems)
+    rows = replace(page.sections[0].table, notes=[f"suites: {sides_title(compared.comparisons)}"])
+    return replace(page, sections=(Section.main(rows),))
+
+
+def suite_and_candidates(store: RunStore, suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:
+    """Return the suite, and the earlier ones in the order in which they are tried: those of other clusters last."""
+    own = next(suite for suite in suites if suite.id == suite_id)
+    earlier = [suite for suite in suites if suite.started < own.started]
+    best = last_comparable_suite(store, earlier, own.runs[0], own.last_repeats)
+    earlier.sort(key=lambda suite: suite.runs[0].cluster.name != own.runs[0].cluster.name)
+    return own, [*filter(None, [best]), *earlier[:MAX_SUITES_TRIED]]
+
+
+def obstacle_text(error: UsageError) -> str:
+    if isinstance(error, NotComparableError):
+        return f"The previous one differs in {'; '.join(error.reasons)}: {error.remedy}"
+    return str(error)

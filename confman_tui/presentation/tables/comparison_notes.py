@@ -1,0 +1,95 @@
+"""What is said below a comparison's rows: the few notes of its overview, all notes, and what its sides are."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.core.text.numbers import clock_time, counted, name_list
+from confman_tui.results.comparison.answer import changed_timings_text
+from confman_tui.results.comparison.model import NoteRank, OldOrNew, RunComparison, Side
+from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
+from confman_tui.results.comparison.notes import POINTER_TO_AB
+from confman_tui.results.formatting import one_line
+
+MAX_BRIEF_NOTES = 3
+_MAX_NAMED_ROWS = 3
+_TIME_FORMAT = "%m-%d %H:%M"
+
+
+def brief_notes(comparisons: Sequence[RunComparison]) -> list[str]:
+    """Return each note once, with where it applies and without run IDs; the most important first."""
+    ranks = {changed_timings_text(comparisons): NoteRank.NODE_TIMINGS, _differences_text(comparisons): NoteRank.CLUSTER}
+    places: dict[str, list[tuple[OldOrNew | None, str]]] = {}
+    for comparison in comparisons:
+        if side := side_on_new_nodes(comparison.old.manifests, comparison.new.manifests):
+            ranks[f"the {side} side began on new nodes, which can be slower for a minute"] = NoteRank.HANDICAP
+        for note in comparison.ranked_notes:
+            ranks[note.brief] = min(note.rank, ranks.get(note.brief, note.rank))
+            places.setdefault(note.brief, []).append((note.side, comparison.title))
+    return [
+        ": ".join(filter(None, (_places_text(places.get(text, ()), len(comparisons)), text)))
+        for text in sorted(filter(None, ranks), key=ranks.__getitem__)
+    ]
+
+
+def _places_text(places: Sequence[tuple[OldOrNew | None, str]], row_count: int) -> str:
+    """Name the rows unless they are all, and the side if it is only one."""
+    titles = list(dict.fromkeys(title for _, title in places))
+    sides = {side for side, _ in places if side}
+    rows = ", ".join(titles) if len(titles) <= _MAX_NAMED_ROWS else f"{len(titles)} rows"
+    side = f"{sides.pop()} side" if len(sides) == 1 else ""
+    return ", ".join(filter(None, (rows if len(titles) < row_count else "", side)))
+
+
+def _differences_text(comparisons: Sequence[RunComparison]) -> str:
+    differences = dict.fromkeys(text for comparison in comparisons for text in comparison.cluster_differences)
+    return f"what differed: {'; '.join(differences)}" if differences else ""
+
+
+def notes_on_method(comparison: RunComparison) -> list[str]:
+    """Return the notes that have no brief form, such as how many samples the runs make."""
+    with_brief_form = {note.text for note in comparison.ranked_notes if note.brief}
+    return [text for text in comparison.notes if text not in with_brief_form]
+
+
+def full_notes(comparisons: Sequence[RunComparison]) -> list[str]:
+    """Return each note once, in full. The `notes_on_method` of a single scenario are with its metrics instead."""
+    titles_by_note: dict[str, list[str]] = {}
+    for comparison in comparisons:
+        with_metrics = notes_on_method(comparison) if len(comparisons) == 1 else [comparison.omitted_metrics_note]
+        for note in (new_nodes_text(comparison.old.manifests, comparison.new.manifests), *comparison.notes):
+            if note and note not in with_metrics:
+                titles_by_note.setdefault(note, []).append(comparison.title)
+    notes = [
+        note if len(titles) == len(comparisons) else f"{', '.join(titles)}: {note}"
+        for note, titles in titles_by_note.items()
+    ]
+    return list(filter(None, (changed_timings_text(comparisons), *notes)))
+
+
+def pointer_to_ab(comparisons: Sequence[RunComparison]) -> str:
+    """Return nothing unless a change was too small for a verdict from so few runs."""
+    ratios = (row.ratio for comparison in comparisons for row in comparison.metrics)
+    return POINTER_TO_AB if any(ratio and not ratio.is_large for ratio in ratios) else ""
+
+
+def sides_texts(comparisons: Sequence[RunComparison]) -> tuple[str, str]:
+    """Return texts such as ``old: before, 5 runs from 01-02 00:43``."""
+    return (
+        _side_text("old", [comparison.old for comparison in comparisons]),
+        _side_text("new", [comparison.new for comparison in comparisons]),
+    )
+
+
+def sides_title(comparisons: Sequence[RunComparison]) -> str:
+    """Return a text such as ``before, 01-02 00:43 → after, 01-02 00:50``."""
+    sides = (comparisons[0].old, comparisons[0].new)
+    parts = ((one_line(side.label, 20), clock_time(side.started, _TIME_FORMAT)) for side in sides)
+    return " → ".join(", ".join(filter(None, part)) for part in parts)
+
+
+def _side_text(side_name: str, sides: Sequence[Side]) -> str:
+    label = one_line(name_list(dict.fromkeys(side.label for side in sides if side.label)), 120)
+    runs = counted(sum(side.runs for side in sides), sides[0].sample_kind)
+    when = clock_time(min(side.started for side in sides), _TIME_FORMAT)
+    return f"{side_name}: {label}{', ' if label else ''}{runs} from {when}"

@@ -1,0 +1,111 @@
+"""Words what a reader must know of the compared runs. A note says what was seen, and names no cause."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from confman_tui.core.errors import Bottleneck, Reason
+from confman_tui.core.text.numbers import counted, name_list, seconds
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
+from confman_tui.results.comparison.comparability import differ_in_key_count, minor_differences
+from confman_tui.results.comparison.disturbances import incidents_in
+from confman_tui.results.comparison.large_changes import read_roles_differ, was_busier
+from confman_tui.results.comparison.metrics import OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES
+from confman_tui.results.comparison.model import (
+    ComparedMetric,
+    ComparisonNote,
+    ComparisonVerdict,
+    MetricComparison,
+    NoteRank,
+    Side,
+)
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statistics.joint_test import has_enough_runs
+from confman_tui.results.statistics.trend import not_steady_text
+from confman_tui.results.timeline.incident_text import generator_bound_text
+from confman_tui.settings.setting import PROGRAM
+
+POINTER_TO_AB = f"to confirm a small change, run `{PROGRAM} ab`"
+_BUSY_MACHINE = "other programs kept this machine busy"
+_ROLE_TEXTS = {"leader": "the leader", "follower": "a follower"}
+
+
+def notes_on_run(run_id: str, result: ScenarioResult) -> Iterator[ComparisonNote]:
+    def note(text: str, brief: str, rank: NoteRank = NoteRank.FLAWED_RUN) -> ComparisonNote:
+        return ComparisonNote(f"{run_id}: {text}", brief, rank)
+
+    outcome = result.outcome
+    if (bound := result.generator_bound) is not None:
+        is_busy = bound.bottleneck is Bottleneck.OTHER_PROGRAMS
+        yield note(generator_bound_text(bound), _BUSY_MACHINE if is_busy else bound.bottleneck.label)
+    elif (machine := result.machine) is not None and machine.filled_by is Bottleneck.OTHER_PROGRAMS:
+        yield note(f"{machine.filled_by.label}: {machine.users_text}", _BUSY_MACHINE, NoteRank.HANDICAP)
+    for cause in sorted(NOT_THE_CLUSTERS_CAUSES):
+        if count := outcome.failures_by_cause.get(cause):
+            failed = f"requests failed ({CAUSE_TEXT[cause]})"
+            yield note(
+                f"{count:,} of {outcome.requests:,} {failed}, so the run did not measure the cluster alone", failed
+            )
+    if outcome.invalid:
+        yield note(f"the results are invalid: {outcome.invalid}", "the results are invalid")
+    if result.trend is not None:
+        yield note(not_steady_text(result.trend), f"throughput was {Reason.NOT_STEADY}", NoteRank.MINOR)
+    if result.faults or result.fault_schedule or any(election.fault for election in result.elections):
+        return
+    if incidents := incidents_in(result):
+        text = f"the run had {name_list(incidents)}"
+        yield note(text, text)
+    elif result.outages:
+        longest = max(result.outages, key=lambda outage: outage.seconds)
+        length = f"at least {seconds(longest.seconds)}" if longest.lasting else seconds(longest.seconds)
+        text = f"write downtime of {length} without an election"
+        yield note(text, "write downtime without an election", NoteRank.MINOR)
+
+
+def notes_on_sides(old: Side, new: Side) -> Iterator[ComparisonNote]:
+    for text in minor_differences(old.manifests, new.manifests):
+        yield ComparisonNote(text, text, NoteRank.MINOR)
+    if old.lost or new.lost:
+        yield ComparisonNote(f"acknowledged writes that were lost, or diverged: {old.lost:,} before, {new.lost:,} now")
+    if read_roles_differ(old.conditions, new.conditions):
+        text = f"old reads went to {_read_roles_text(old)}, new ones to {_read_roles_text(new)}"
+        yield ComparisonNote(text, text, NoteRank.HANDICAP)
+    busier = "other programs took more of this machine on the {} side"
+    if was_busier(old.conditions, new.conditions):
+        yield ComparisonNote(busier.format("old"), _BUSY_MACHINE, NoteRank.HANDICAP, "old")
+    elif was_busier(new.conditions, old.conditions):
+        yield ComparisonNote(busier.format("new"), _BUSY_MACHINE, NoteRank.HANDICAP, "new")
+    if pacer := old.pacer or new.pacer:
+        text = f"{pacer} caps req/s, so go by p50"
+        yield ComparisonNote(text, text, NoteRank.PACE)
+    if differ_in_key_count(old, new):
+        amount = "more" if (new.entries_before or 0) > (old.entries_before or 0) else "fewer"
+        text = f"keys at start: {old.entries_before:,.0f} before, {new.entries_before:,.0f} now"
+        yield ComparisonNote(text, f"the new side began with {amount} keys", NoteRank.KEYS)
+
+
+def _read_roles_text(side: Side) -> str:
+    return " or ".join(dict.fromkeys(_ROLE_TEXTS[run.read_role] for run in side.conditions if run.read_role))
+
+
+def omitted_percentiles_text(side: Side, metrics: Sequence[ComparedMetric]) -> str:
+    if side.manifests[0].kind == "drill" or side.manifests[0].objective:
+        return ""
+    shown = {metric.name for metric in metrics}
+    kinds = zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True)
+    missing = [same[0].label for same in kinds if shown.isdisjoint(metric.name for metric in same)]
+    return f"left out: {', '.join(missing)}: with so few requests it equals the maximum" if missing else ""
+
+
+def too_few_samples_text(compared: Sequence[MetricComparison], old: Side, new: Side) -> str:
+    runs = " against ".join(counted(side.runs, side.sample_kind) for side in (old, new))
+    if has_enough_runs(old.samples, new.samples):
+        lacking = any(row.verdict is ComparisonVerdict.TOO_FEW for row in compared)
+        return "too few runs have some of the metrics: four per side can show a difference" if lacking else ""
+    if (old.runs, new.runs) == (old.samples, new.samples):
+        return f"{runs}: most changes can't be distinguished from chance; {POINTER_TO_AB}"
+    return (
+        f"{runs} count as {old.samples} against {new.samples}: {old.sample_kind}s that follow one another on one side "
+        f"are one sample, because a machine's speed drifts. `{PROGRAM} ab` alternates the sides; by hand, take four "
+        "turns each"
+    )

@@ -1,0 +1,100 @@
+"""Where the nodes' time went in a run that writes, by their own metrics.
+
+Applying, fsync and replication overlap, so the three timings don't add up to a latency, and none is shown as a cause.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from functools import reduce
+from statistics import median
+
+from confman_tui.clients.metrics.activity import NO_DURATIONS, Durations
+from confman_tui.core.text.numbers import three_digits
+from confman_tui.results.formatting import rounded
+from confman_tui.results.model import NodeMetrics, ScenarioResult
+
+TIMING_LABELS = {"apply_ms": "apply per write", "fsync_ms": "fsync", "append_ms": "append"}
+BUSY_APPLYING_SHARE = 0.7
+_MIN_SCRAPED_SHARE = 0.8
+"""A node's total apply time stands for the run if its scrapes cover this share of it."""
+
+NodeTimings = Mapping[str, float]
+"""Milliseconds by the keys of `TIMING_LABELS`, without those that the nodes did not report."""
+
+
+def node_timings_of(result: ScenarioResult) -> NodeTimings:
+    """Return the slowest node's apply time for each acknowledged write, and the means of fsync and AppendEntries.
+    Apply is not the nodes' own mean, because DotNext can count an entry twice."""
+    if result.parts:
+        return median_timings([node_timings_of(part) for part in result.parts])
+    if not result.outcome.writes_ok:
+        return {}
+    activities = [metrics.activity for metrics in _undisturbed_nodes(result)]
+    applying_s = max(_applying_shares(result).values(), default=0.0) * _load_s(result)
+    timings = {
+        "apply_ms": 1000 * applying_s / _acknowledged_writes(result),
+        "fsync_ms": _mean_ms(activity.flushes for activity in activities),
+        "append_ms": _mean_ms(activity.appends for activity in activities),
+    }
+    return {name: value for name, value in timings.items() if value}
+
+
+def median_timings(runs: Sequence[NodeTimings]) -> NodeTimings:
+    values_by_name = {name: [run[name] for run in runs if name in run] for name in TIMING_LABELS}
+    return {name: median(values) for name, values in values_by_name.items() if values}
+
+
+def node_busy_applying(result: ScenarioResult) -> tuple[str, float] | None:
+    """Return the node that applied for the largest share of a run, and that share, if it is above the limit."""
+    runs = [run for run in result.parts or [result] if run.outcome.writes_ok]
+    shares = [(share, node) for run in runs for node, share in _applying_shares(run).items()]
+    share, node = max(shares, default=(0.0, ""))
+    return (node, min(share, 1.0)) if share > BUSY_APPLYING_SHARE else None
+
+
+def timings_document(timings: NodeTimings) -> dict[str, float | None]:
+    return {name: rounded(timings.get(name), 3) for name in TIMING_LABELS}
+
+
+def timing_text(ms: float) -> str:
+    """Format milliseconds without the unit. A store in memory applies a write in some microseconds."""
+    return three_digits(ms) if ms >= 0.1 else f"{ms:.3f}"
+
+
+def _undisturbed_nodes(result: ScenarioResult) -> list[NodeMetrics]:
+    """Leave out the targets of faults: a paused node times its pause, and a restarted one applies its log again."""
+    targets = {fault.node for fault in result.faults if not fault.not_done}
+    return [metrics for metrics in result.node_metrics if metrics.node not in targets and not metrics.activity.restarts]
+
+
+def _applying_shares(result: ScenarioResult) -> dict[str, float]:
+    began = result.outcome.first_request_at(result.warmup_s)
+    shares = {}
+    for metrics in _undisturbed_nodes(result):
+        activity = metrics.activity
+        scraped_s = min(activity.until, result.outcome.ended) - max(activity.since, began)
+        if scraped_s >= _MIN_SCRAPED_SHARE * _load_s(result) > 0:
+            shares[metrics.node] = activity.applies.total_ms / 1000 / scraped_s
+    return shares
+
+
+def _load_s(result: ScenarioResult) -> float:
+    return result.outcome.ended - result.outcome.first_request_at(result.warmup_s)
+
+
+def _acknowledged_writes(result: ScenarioResult) -> float:
+    """Count the writes that the nodes' metrics cover: also those of the warm-up, the probe and the read check."""
+    outcome = result.outcome
+    writes: float = outcome.writes_ok
+    if outcome.opening is not None and outcome.opening.left_out:
+        writes += outcome.opening.ok * outcome.writes_ok / (outcome.reads_ok + outcome.writes_ok)
+    if result.verification is not None:
+        writes += result.verification.by_probe
+    if result.reads_verdict is not None:
+        writes += result.reads_verdict.writes
+    return writes
+
+
+def _mean_ms(timings: Iterable[Durations]) -> float | None:
+    return reduce(Durations.merged, timings, NO_DURATIONS).mean_ms
