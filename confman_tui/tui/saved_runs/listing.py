@@ -150,11 +150,10 @@ def _run_name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
     name = clean(row.manifest.shown_name, 60)
-    if row.suite is not None:
-        name = f"{name} {clean(row.manifest.git_commit[:7])}".rstrip()
     if row.step_count:
         arrow = "▾" if row.is_expanded else "▸"
-        return fit(f"{arrow} {name} ({row.step_count})", width)
+        commit = clean(row.manifest.git_commit[:7]) if row.suite is not None else ""
+        return fit(f"{arrow} {name} {commit or f'({row.step_count})'}", width)
     if row.series is not None and row.manifest.suite:
         return fit(f"· {name}", width)
     if row.series is not None and (value := step_setting_text(row.manifest, row.series)):

@@ -40,7 +40,7 @@ def keep_suite(folder, name, started, keys, slower=1.0, **fields):
 
 def keep_two_suites(folder):
     keep_suite(folder, "old-suite", START - 900, OLD_KEYS)
-    return keep_suite(folder, "new-suite", START - 100, NEW_KEYS, slower=1.25)
+    return keep_suite(folder, "new-suite", START - 100, NEW_KEYS, slower=1.25, git_commit="abc1234" + "0" * 33)
 
 
 async def run_suite(board, results):
@@ -135,6 +135,7 @@ async def test_the_history_has_a_row_for_each_suite_and_acts_on_all_its_runs(tmp
             return [row.id for row in history.table.listed_rows]
 
         await until(lambda: listed() == ["new-suite", "old-suite"], listed)
+        await shows(board, "▸ suite abc1234")
         await board.press("right")
         assert listed() == ["new-suite", *(result.run_id for result in new), "old-suite"]
         await board.press("left", "l", *"after", "enter")
