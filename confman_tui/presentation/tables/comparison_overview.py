@@ -29,7 +29,7 @@ _FAILED = "failed %"
 def overview_table(comparisons: Sequence[RunComparison]) -> Table:
     """Tabulate the main metrics as ``old→new``, in the columns for which any row has a value."""
     rows = [_cells_by_title(comparison) for comparison in comparisons]
-    titles = list(dict.fromkeys(title for row in rows for title, cell in row.items() if cell))
+    titles = [title for title in next(iter(rows), ()) if any(row[title] for row in rows)]
     failed = [comparison.metric(FAILURE_RATE.name) for comparison in comparisons]
     if not any(any((*row.old_values, *row.new_values)) for row in failed if row is not None):
         titles = [title for title in titles if title != _FAILED]

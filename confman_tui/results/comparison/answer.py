@@ -138,6 +138,8 @@ def row_verdict_texts(comparison: RunComparison) -> tuple[str, ...]:
 
 
 def _texts_without_verdict(comparison: RunComparison) -> tuple[str, ...]:
+    if comparison.not_comparable and not comparison.is_tested:
+        return ("not comparable",)
     flaws = [run.flaw for run in (*comparison.new.conditions, *comparison.old.conditions) if run.flaw]
     if flaws and not comparison.is_tested:
         return f"{_NO_VERDICT}: {flaws[0]}", flaws[0], _NO_VERDICT

@@ -13,6 +13,9 @@ from confman_tui.results.pacing import pacer_of
 
 MIN_SUCCESSES = 50
 _MIN_SUCCESSES_OF_NODE = 10
+_MIN_SILENT_SHARE = 0.25
+_MIN_SILENT_S = 2.0
+"""A busy node misses polls for moments. One that is silent for this long, and for that share of a run, was absent."""
 
 
 class Flaw(StrEnum):
@@ -20,6 +23,7 @@ class Flaw(StrEnum):
 
     INVALID = "invalid results"
     FAULT = "a fault"
+    SILENT_NODE = "a silent node"
     GENERATOR_BOUND = "generator limit"
     CLIENT_FAILURES = "client errors"
     STOPPED = "an early stop"
@@ -63,6 +67,12 @@ def _slowest_node_p50_us(result: ScenarioResult) -> int | None:
     return max((node.p50_us for node in nodes if node.p50_us and node.ok >= _MIN_SUCCESSES_OF_NODE), default=None)
 
 
+def had_silent_node(result: ScenarioResult) -> bool:
+    """This is all that shows of a fault on a follower that somebody else has caused."""
+    limit_s = max(_MIN_SILENT_S, _MIN_SILENT_SHARE * result.duration_s)
+    return any(time.down_s >= limit_s for time in result.node_times)
+
+
 def _flaw_of(result: ScenarioResult) -> Flaw | ClusterIncident | None:
     outcome = result.outcome
     if outcome.invalid:
@@ -71,6 +81,8 @@ def _flaw_of(result: ScenarioResult) -> Flaw | ClusterIncident | None:
         return Flaw.FAULT
     if incidents := incidents_in(result):
         return incidents[0]
+    if had_silent_node(result):
+        return Flaw.SILENT_NODE
     if result.generator_bound is not None:
         return Flaw.GENERATOR_BOUND
     if any(map(outcome.failures_by_cause.get, NOT_THE_CLUSTERS_CAUSES)):

@@ -8,6 +8,7 @@ from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.text.numbers import counted, name_list, seconds
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import differ_in_key_count, minor_differences
+from confman_tui.results.comparison.conditions import had_silent_node
 from confman_tui.results.comparison.disturbances import incidents_in
 from confman_tui.results.comparison.large_changes import read_roles_differ, was_busier
 from confman_tui.results.comparison.metrics import OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES
@@ -54,6 +55,9 @@ def notes_on_run(run_id: str, result: ScenarioResult) -> Iterator[ComparisonNote
         return
     if incidents := incidents_in(result):
         text = f"the run had {name_list(incidents)}"
+        yield note(text, text)
+    elif had_silent_node(result):
+        text = "a node did not respond for much of the run"
         yield note(text, text)
     elif result.outages:
         longest = max(result.outages, key=lambda outage: outage.seconds)

@@ -21,7 +21,7 @@ from confman_tui.results.comparison.answer import changed_timings_text, overall_
 from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.text import overall_verdict
-from confman_tui.results.disruptions import Outage, RunFault
+from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
@@ -137,6 +137,7 @@ def test_a_tail_or_the_median_of_a_mix_gets_no_verdict():
     [
         ({"elections": (election(fault=None),)}, "an election"),
         ({"faults": (RunFault(FaultKind.KILL, NODES[0], 3.0, "schedule", step="kill follower @3s"),)}, "a fault"),
+        ({"node_times": (NodeTime(NODES[1], down_s=9.0),)}, "a silent node"),
         ({"generator_bound": GeneratorBound(9, "no core was free", "")}, "generator limit"),
         ({"totals": {"invalid": "a worker was lost"}}, "invalid results"),
         ({"totals": {"stopped_early": True}}, "an early stop"),
@@ -149,7 +150,9 @@ def test_a_run_that_does_not_show_the_clusters_speed_is_left_out(changes, reason
 
 
 def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
-    compared = compare_results(run(), run(30, outages=(Outage(START, 0.3, 0.05),)))
+    compared = compare_results(
+        run(), run(30, outages=(Outage(START, 0.3, 0.05),), node_times=(NodeTime(NODES[0], down_s=0.4),))
+    )
     assert compared.is_worse
     assert compared.notes[0] == "2027-run: write downtime of 0.30 s without an election"
 

@@ -42,6 +42,7 @@ from confman_tui.presentation.commands.compare import comparisons_document
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.client_findings import client_findings
+from confman_tui.results.comparison.compare import compare_results
 from confman_tui.results.comparison.experiment_model import Difference, LogMention, RetakenPair
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.disruptions import Outage
@@ -66,9 +67,11 @@ from confman_tui.storage.files.series_files import save_series, series_document
 from confman_tui.storage.files.summary import json_document, save_result
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from tests.support import program
+from tests.support.compared_runs import manifest as manifest_of_run
+from tests.support.compared_runs import result_of_seed
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.operations import log_of, put
-from tests.support.result_samples import NODES, START, settings_for, sweep, user_series
+from tests.support.result_samples import NODES, START, node_metrics, settings_for, sweep, user_series
 
 Samples = Iterator[tuple[str, Any]]
 """Pairs of a table's name in the manual, and a document or a CSV file's columns."""
@@ -172,6 +175,10 @@ def _results(folder: Path) -> Samples:
     yield "result", json_document(cluster, "small", [result], ["a problem"], [series_document(one) for one in series])
     metrics = tuple(full(MetricComparison, verdict=verdict) for verdict in ComparisonVerdict)
     yield "compare", comparisons_document([full(RunComparison, metrics=metrics)], ["a problem"])
+    timed = result_of_seed(1, node_metrics=(node_metrics(NODES[0], 100, fsync_ms=1, append_ms=1),))
+    yield "result", json_document(cluster, "small", [timed])
+    compared = compare_results((manifest_of_run("old"), timed), (manifest_of_run("new"), timed))
+    yield "compare", comparisons_document([compared])
 
 
 def _saved_runs(folder: Path) -> Samples:

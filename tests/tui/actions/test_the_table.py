@@ -129,7 +129,7 @@ async def test_details_compare_with_the_previous_comparable_run_and_write_a_repo
         await board.press("enter")
         await use("C compare")
         await until(lambda: isinstance(board.app.screen, ComparisonOverviewDialog))
-        await shows(board, "throughput")
+        await shows(board, "p50 ms")
         assert "NOT COMPARABLE" not in board.text().upper()
         await use("esc close")
         await use("o report")
