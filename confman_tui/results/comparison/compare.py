@@ -58,20 +58,18 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
 def compare_results(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> RunComparison:
     """Compare two results of a scenario with all their repeats, even if they are not saved yet. Raises
     NotComparableError."""
-    before = PooledSamples()
-    after = PooledSamples()
-    for pooled, (manifest, result) in ((before, old), (after, new)):
-        pool_result(pooled, msgspec.structs.replace(manifest, group=""), result)
-    return _compare_pooled(before, after, anyway=False)
+    return _compare_pooled(_pool_repeats(*old), _pool_repeats(*new), anyway=False)
 
 
 def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> bool:
     """Return whether `compare_runs` accepts these two runs of a scenario, whose results need not be saved yet."""
-    before = PooledSamples()
-    after = PooledSamples()
-    pool_result(before, *old)
-    pool_result(after, *new)
-    return not _obstacles(before, after)
+    return not _obstacles(_pool_repeats(*old), _pool_repeats(*new))
+
+
+def _pool_repeats(manifest: Manifest, result: ScenarioResult) -> PooledSamples:
+    pooled = PooledSamples()
+    pool_result(pooled, msgspec.structs.replace(manifest, group=""), result)
+    return pooled
 
 
 def _compare_pooled(before: PooledSamples, after: PooledSamples, *, anyway: bool) -> RunComparison:

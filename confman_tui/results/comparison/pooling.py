@@ -75,7 +75,7 @@ class PooledSamples:
     def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
         self.manifests.append(manifest)
         invocation = manifest.group or manifest.id
-        self.samples += [replace(one, started=manifest.started, invocation=invocation) for one in samples]
+        self.samples += [replace(sample, started=manifest.started, invocation=invocation) for sample in samples]
 
 
 def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
@@ -126,7 +126,8 @@ def pool_result(pooled: PooledSamples, manifest: Manifest, result: ScenarioResul
         pooled.p50_by_run_us.append(result.outcome.p50_us)
         pooled.p99_by_run_us.append(result.outcome.p99_us)
     pooled.latency_histograms.append(result.outcome.histogram)
-    pooled.faults |= {one.fault.name if one.fault else "" for one in result.elections if not one.stalled}
+    elections = (election for election in result.elections if not election.stalled)
+    pooled.faults |= {election.fault.name if election.fault else "" for election in elections}
     pooled.notes += notes_on_run(manifest.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
@@ -150,8 +151,9 @@ def _pool_drill(pooled: PooledSamples, run: SavedRun) -> None:
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:
         raise UsageError(f"{run.id} has no round that could be checked")
-    pooled.add(run.manifest, [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds])
-    pooled.faults |= {one.fault.name if one.fault else "" for one in rounds}
+    manifest = run.manifest
+    pooled.add(manifest, [round_sample(round_, manifest.started, manifest.entries_before) for round_ in rounds])
+    pooled.faults |= {round_.fault.name if round_.fault else "" for round_ in rounds}
     if ended.load is not None:
         pooled.load_changes |= load_changes(ended.load)
     if (verification := ended.measured.verification) is not None:

@@ -102,10 +102,8 @@ def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
     found = {metric.verdict for one in comparisons for metric in one.metrics}
     if found.issuperset(_CHANGED):
         return MIXED_ANSWER
-    return next(
-        (one for one in (*_CHANGED, *UNDECIDED_VERDICTS, *_WITHHELD, ComparisonVerdict.NO_DIFFERENCE) if one in found),
-        "not compared",
-    )
+    by_precedence = (*_CHANGED, *UNDECIDED_VERDICTS, *_WITHHELD, ComparisonVerdict.NO_DIFFERENCE)
+    return next((verdict for verdict in by_precedence if verdict in found), "not compared")
 
 
 def more_failures_text(comparisons: Sequence[RunComparison]) -> str:

@@ -7,6 +7,7 @@ from itertools import permutations
 from pathlib import Path
 
 import pytest
+from msgspec import structs
 
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.history.write_verdict import Verification
@@ -23,7 +24,9 @@ from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.text import overall_verdict
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.manifest import ClusterInfo
+from confman_tui.results.statistics.repeats import repeated
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.previous_run import compared_with
 from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
 from tests.support.result_samples import NODES, START, election, node_metrics, outcome, result
 
@@ -204,6 +207,12 @@ def test_a_busy_machine_is_one_note_without_run_ids():
     assert [note for note in brief_notes(rows) if "machine" in note] == [
         "new side: other programs kept this machine busy"
     ]
+
+
+def test_repeats_whose_key_counts_agree_only_in_the_last_are_not_comparable():
+    saved = structs.replace(run()[0], group="first", suite_entries_before=None)
+    old, new = (repeated([run(keys=keys)[1], run(keys=1000)[1]]) for keys in (100, 900))
+    assert compared_with((saved, old), (saved, new)).comparison.comparable is False
 
 
 def test_a_changed_role_is_said():
