@@ -126,7 +126,8 @@ class ObserverService:
         self._scraper = (
             Scraper(
                 options.nodes,
-                lambda scrape: self._outbox.put(NodeScraped(scrape)),
+                # in a batch, the scrape at a run's end could come after the run's result
+                lambda scrape: self._outbox.put(NodeScraped(scrape), at_once=True),
                 clock=self._clock,
                 tls=tls,
                 metrics=system.metrics,
