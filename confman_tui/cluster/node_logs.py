@@ -29,6 +29,8 @@ class LogState(StrEnum):
     """Its output goes to a terminal, a pipe or a device."""
     SHARED_FILE = "shared_file"
     COMMAND_FAILED = "command_failed"
+    COMMAND_SILENT = "command_silent"
+    """Only of one election: the command ran, but gave no event, although the node must have logged one."""
     SAME_COMMAND = "same_command"
     """The log command's placeholders have the same values for another node."""
     NO_READER = "no_reader"

@@ -135,6 +135,20 @@ def test_a_line_reaches_a_file_only_if_the_user_says_so(tmp_path, flags, has_eve
 
 
 @pytest.mark.etcd
+def test_a_log_command_that_prints_nothing_is_named_after_an_election(tmp_path):
+    def states():
+        return {log["state"] for line in watch.lines("election") for log in line["context"]["unread_logs"]}
+
+    with etcd_members() as cluster, ExitStack() as stack:
+        command = f"sh -c 'touch {tmp_path}/{{port}}.followed; echo no permission; exec sleep 300'"
+        watch = Watch(tmp_path / "home", cluster.urls, ["--log-cmd", command], {})
+        stack.callback(watch.end)
+        wait_for(lambda: len(list(tmp_path.glob("*.followed"))) == 3, "the log commands")
+        cluster.leader().kill()
+        assert wait_for(states) == {"command_silent"}
+
+
+@pytest.mark.etcd
 def test_the_times_of_snapshots_are_saved_without_their_lines(tmp_path, monkeypatch):
     monkeypatch.setenv("ETCD_SNAPSHOT_COUNT", "10")
     with etcd_members(steady=True) as cluster:

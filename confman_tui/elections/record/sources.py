@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 from operator import attrgetter
@@ -42,6 +42,7 @@ from confman_tui.elections.record.own_events import (
     last_step_s,
 )
 from confman_tui.elections.record.polled_events import PolledNode
+from confman_tui.elections.record.silent_logs import SilentLogs
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems import SYSTEMS
 
@@ -88,6 +89,7 @@ class ElectionSources:
         self._members = [_Members()]
         self._membership: Membership | None = None
         self._library: RaftLibrary | None = None
+        self.silent_logs = SilentLogs()
         self.revision = 0
         """Rises whenever something is added that may change an election's record."""
 
@@ -127,11 +129,13 @@ class ElectionSources:
     def add_logged(self, logged_events: Iterable[LoggedEvent]) -> None:
         for logged in logged_events:
             self._library = logged.library
+            self.silent_logs.add_event(logged)
             if logged.kind is ElectionEventKind.BACK:
                 self._logged_timeouts_ms[logged.node] = logged.election_timeout_ms
             self._store([_event_of(logged)])
 
-    def set_log_sources(self, sources: Iterable[LogSource], at: float) -> None:
+    def set_log_sources(self, sources: Sequence[LogSource], at: float) -> None:
+        self.silent_logs.set_sources(sources, at)
         unread = tuple(source for source in sources if not source.is_followed)
         self._set_members(at, replace(self._members[-1], unread_logs=unread))
 
@@ -191,7 +195,10 @@ class ElectionSources:
         nearby = self._between(election.origin - RETURN_LOOK_BACK_S, until)
         relative = [replace(event, at_s=round(event.at_s - election.origin, 6)) for event in nearby]
         members = self._members[self._members_index_at(election.origin)]
-        without_log = {source.node for source in members.unread_logs}
+        unread_logs = members.unread_logs
+        if now is None:
+            unread_logs += self.silent_logs.during(election, relative, self._library)
+        without_log = {source.node for source in unread_logs}
         events = without_duplicates(events_of(election, relative, end_s), without_log)
         actors = (election.old_leader, election.new_leader, *(event.node for event in events))
         context = ElectionContext(
@@ -201,7 +208,7 @@ class ElectionSources:
             cut_off=members.cut_off,
             voters=members.voters,
             library=self._library,
-            unread_logs=members.unread_logs,
+            unread_logs=unread_logs,
             earlier_faults=_earlier_faults(election, members),
             election_timeout_ms=self._timeout_ms or self._logged_timeout_ms(election.new_leader),
             events_left_out=sum(count for at, count in self._dropped if 0 <= at - election.origin <= end_s),

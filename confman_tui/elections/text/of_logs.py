@@ -13,6 +13,9 @@ _WHY_AND_HOW = {
     LogState.NO_FILE: "the output does not go to a file. Redirect it to a file for each node, or give --log-cmd.",
     LogState.SHARED_FILE: "several nodes write to one file. Give each node its own, or give --log-cmd.",
     LogState.COMMAND_FAILED: "--log-cmd failed again and again. Try it by hand, and start again.",
+    LogState.COMMAND_SILENT: (
+        "--log-cmd printed nothing usable about the election. Try it by hand, and check that it may read the log."
+    ),
     LogState.SAME_COMMAND: "--log-cmd is the same for several nodes. Add {port}, {number} or {member}.",
     LogState.NO_PLACEHOLDER_VALUE: "a placeholder of --log-cmd has no safe value. Use {host} or {port}.",
     LogState.NO_READER: "this program's reader has ended. Start again.",

@@ -99,6 +99,8 @@ class FaultCaused:
     """This program caused or ended a fault."""
 
     fault: Fault
+    why_no_restart: str = ""
+    """A clause on why the dashboard can't start the killed node again; empty if it can."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,6 +126,7 @@ class ElectionEventsAdded:
     election: Election
     changes_explanation: bool = False
     adds_logged_events: bool = False
+    changes_unread_logs: bool = False
 
 
 @dataclass(frozen=True, slots=True)

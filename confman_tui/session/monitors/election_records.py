@@ -88,6 +88,7 @@ class ElectionRecords:
         """Return an event for each election and recent downtime of which more is known now, and the evidence of those
         that are final. ``is_concluding`` means that a result is drawn now, so that nothing can wait."""
         self._revision = self.sources.revision
+        self.sources.silent_logs.note_time(now, is_concluding=is_concluding)
         open_elections = [known for known in finished[-_MAX_REFRESHED:] if now < _refreshed_until(known)]
         updates: list[Update] = [*self._election_updates(open_elections, now)]
         if unfinished is not None:
@@ -119,8 +120,12 @@ class ElectionRecords:
             gets_events = now < known.origin + last_step_s(known) + FINAL_AFTER_S
             election = self._with_diagnosis(self.sources.with_events(known, diagnosed=False) if gets_events else known)
             if election != known:
-                changes_explanation = explanation_text(election) != explanation_text(known)
-                yield ElectionEventsAdded(election, changes_explanation, _logged_count(election) > _logged_count(known))
+                yield ElectionEventsAdded(
+                    election,
+                    changes_explanation=explanation_text(election) != explanation_text(known),
+                    adds_logged_events=_logged_count(election) > _logged_count(known),
+                    changes_unread_logs=election.context.unread_logs != known.context.unread_logs,
+                )
 
     def _downtime_updates(
         self, windows: Sequence[WriteWindow], now: float, *, is_concluding: bool

@@ -7,9 +7,11 @@ from collections.abc import Sequence
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.node_logs import LogState
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
@@ -17,6 +19,7 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S
 from confman_tui.elections.record.limits import with_event_limit
 from confman_tui.elections.record.sources import ElectionSources
+from confman_tui.elections.text.of_logs import unread_logs_text
 from confman_tui.elections.tracking.claims import LeaderClaims
 from confman_tui.elections.tracking.meter import ElectionMeter
 from confman_tui.elections.write_downtime import with_current_downtime
@@ -101,6 +104,7 @@ class IncidentTracker(ChangeListener):
         monitor.register_listeners.append(self._on_register_operation)
         self.fault_tracker = FaultTracker(monitor, injector, self._recovery_timer, self.record_and_emit)
         self.recoveries: list[NodeRecovery] = []
+        self._has_warned_of_silent_logs = False
 
     @property
     def faults(self) -> list[Fault]:
@@ -205,6 +209,13 @@ class IncidentTracker(ChangeListener):
             if isinstance(update, ElectionEventsAdded):
                 self._replace_election(update.election)
             self._emit(update)
+        if self.elections and not self._has_warned_of_silent_logs:
+            self._warn_of_silent_logs(self.elections[-1])
+
+    def _warn_of_silent_logs(self, election: Election) -> None:
+        if silent := [source for source in election.context.unread_logs if source.state is LogState.COMMAND_SILENT]:
+            self._has_warned_of_silent_logs = True
+            self._emit(NoticeGiven(Level.WARNING, unread_logs_text(silent, full_name), self._clock()))
 
     def _replace_election(self, election: Election) -> None:
         self.elections = [election if known.origin == election.origin else known for known in self.elections]

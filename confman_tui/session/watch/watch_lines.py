@@ -41,6 +41,7 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
             ElectionMeasured(election)
             | ElectionEventsAdded(election, changes_explanation=True)
             | ElectionEventsAdded(election, adds_logged_events=True)
+            | ElectionEventsAdded(election, changes_unread_logs=True)
         ):
             yield _json_line(now, "election", **election_document(election))
         case TimeNotObserved(gap):

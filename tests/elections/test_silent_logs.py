@@ -1,0 +1,43 @@
+"""A log command that gives nothing of an election is named, and no other."""
+
+import pytest
+
+from confman_tui.cluster.node_logs import LogSource, LogState
+from confman_tui.elections.events import RaftLibrary
+from confman_tui.elections.text.of_events import hidden_votes_text
+from tests.support.observed_election import NAMES, NODES, ORIGIN, B, C, ObservedElection
+
+
+def election_with(logging, library=RaftLibrary.ETCD, now_s=5.0, state=LogState.COMMAND, is_concluding=False):
+    seen = ObservedElection(library=library)
+    seen.sources.set_log_sources([LogSource(node, state) for node in NODES], ORIGIN - 50)
+    seen.poll(1.1, B, "leader", 3, B)
+    seen.poll(1.2, C, "follower", 3, B)
+    if B in logging:
+        seen.log_win(1.0)
+    if C in logging:
+        seen.log(1.0, C, "follow", 3, peer=B)
+    seen.sources.silent_logs.note_time(ORIGIN + now_s, is_concluding=is_concluding)
+    return seen.election(1.2)
+
+
+@pytest.mark.parametrize(
+    ("logging", "options", "silent"),
+    [
+        ((), {}, [B, C]),
+        ((B,), {}, [C]),
+        ((C,), {"library": RaftLibrary.DOTNEXT}, [B]),
+        ((B, C), {}, []),
+        ((B,), {"library": RaftLibrary.HASHICORP}, []),
+        ((), {"now_s": 2.5}, []),
+        ((), {"now_s": 2.5, "is_concluding": True}, [B, C]),
+        ((), {"state": LogState.FILE}, []),
+    ],
+)
+def test_only_a_node_that_must_have_logged_counts_and_only_once_its_lines_are_overdue(logging, options, silent):
+    unread = election_with(logging, **options).context.unread_logs
+    assert list(unread) == [LogSource(node, LogState.COMMAND_SILENT) for node in silent]
+
+
+def test_the_election_view_says_so():
+    assert "No log of b, c: --log-cmd printed nothing usable" in hidden_votes_text(election_with(()), NAMES)
