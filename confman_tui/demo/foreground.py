@@ -27,6 +27,7 @@ def run_foreground(cluster: ProcessCluster, print_line: Callable[[str], None], t
     """Run the cluster until SIGINT, SIGTERM or SIGHUP, and return the exit code. Main thread only. A second signal
     kills the nodes and exits at once. Dead nodes are not restarted. ``timing_text`` is the banner's line on Raft's
     timeouts. Raises UsageError if the cluster can't start, ClusterError if it never gets ready."""
+    cluster.how_to_restart = "end this command, and run it again"
     ended = False
 
     def end(name: str) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import sys
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -55,8 +56,11 @@ class DemoCluster(ProcessCluster):
         options = NodeOptions(node.name, urls, self._election_timeout_ms, self._compact_after, first, self.fsync)
         options = replace(options, heartbeat_ms=self._heartbeat_ms, rtt_ms=self._rtt_ms)
         arguments = (node.name, str(node.folder))
+        # Only Linux kills a node with this program. Elsewhere a paused one would never see its input end, but in our
+        # session its orphaned process group gets SIGHUP and SIGCONT.
+        own_session = sys.platform == "linux"
         process = start(
-            "confman_tui.demo.node", *arguments, output=log_fd, own_session=True, inherit=folder.inherited_fds
+            "confman_tui.demo.node", *arguments, output=log_fd, own_session=own_session, inherit=folder.inherited_fds
         )
         with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
             process.send(options)

@@ -7,6 +7,7 @@ import fcntl
 import os
 import re
 import shutil
+import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
@@ -79,13 +80,17 @@ class DataFolder:
         """Open a folder named by the user, creating it if missing. Raises UsageError."""
         try:
             path.mkdir(parents=True, exist_ok=True)
-            return cls._open(path.resolve(), nodes, system, temporary=False, upgrade=upgrade)
+            folder = cls._open(path.resolve(), nodes, system, temporary=False, upgrade=upgrade)
         except FileExistsError:
             raise UsageError(f"--demo-data {path} is not a folder; name a folder for the cluster's data.") from None
         except OSError as error:
             raise UsageError(
                 f"--demo-data {path} can't be used: {error.strerror}; name a folder that you may write to."
             ) from None
+        if sys.platform != "linux":
+            with contextlib.suppress(OSError):
+                folder._remover = start("confman_tui.launch.remover", own_session=True)
+        return folder
 
     @classmethod
     def _open(
@@ -146,7 +151,7 @@ def _new_temporary_folder() -> Path:
 
 
 def _check_no_other_files(path: Path) -> None:
-    others = sorted(entry.name for entry in path.iterdir() if entry.name != "lock")
+    others = sorted(entry.name for entry in path.iterdir() if entry.name not in ("lock", ".DS_Store"))
     if others and _CLUSTER_INFO_FILE not in others:
         raise UsageError(
             f"--demo-data {path} holds other files ({others[0]}) and no demo cluster; name an empty or new folder."

@@ -37,7 +37,7 @@ _HINT = re.compile(
 _RUST_PANIC = re.compile(r"thread .* panicked at ")
 _TAKEN_PORT = re.compile(r"(?i)(address|port)\b.{0,40}\b(in use|already (taken|bound|allocated))|addr(ess)?_?in_?use")
 _LAST_MESSAGES = 20
-_HOW_TO_RESTART = "(r in the dashboard, or the next start)"
+HOW_TO_RESTART = "r in the dashboard, or the next start"
 
 
 def exit_reason(folder: Path, code: int, log_offset: int = 0) -> str:
@@ -125,14 +125,14 @@ def short_exit_reason(code: int) -> str:
     return f"killed by {signal.Signals(-code).name if -code in tuple(signal.Signals) else f'signal {-code}'}"
 
 
-def recovery_advice(folder: Path, code: int | None, kept_logs: Path | None = None) -> str:
+def recovery_advice(folder: Path, code: int | None, kept_logs: Path | None = None, how: str = HOW_TO_RESTART) -> str:
     """Tell the user how to bring back the node in ``folder``. ``code`` is a demo node's exit code."""
     if code == EXIT_DAMAGED:
         return (
             f"to continue without what it stored, remove the folder {folder} while the other nodes run, and bring the "
-            f"node back {_HOW_TO_RESTART}: it catches up from them"
+            f"node back ({how}): it catches up from them"
         )
     if code == EXIT_DISK:
-        return f"check the disk, then bring the node back {_HOW_TO_RESTART}"
+        return f"check the disk, then bring the node back ({how})"
     log = folder / LOG_FILE if kept_logs is None else kept_logs / f"{folder.name}.log"
-    return f"bring it back {_HOW_TO_RESTART}; its log is {log}"
+    return f"bring it back ({how}); its log is {log}"

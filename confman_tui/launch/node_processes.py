@@ -34,6 +34,7 @@ from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.launch.failures.disk_watch import DiskWatch
 from confman_tui.launch.kept_logs import keep_logs
 from confman_tui.launch.node_exit import (
+    HOW_TO_RESTART,
     exit_reason,
     last_error,
     recovery_advice,
@@ -55,6 +56,8 @@ class NodeProcesses:
     """What messages call this cluster."""
     has_demo_exit_codes = True
     """Whether the nodes are this program's own, with the codes of `exit_codes`."""
+    how_to_restart = HOW_TO_RESTART
+    """What the user is told to do about a node that has ended by itself."""
     marks: tuple[str, ...] = ()
     results_folder: Path | None = None
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
@@ -263,7 +266,7 @@ class NodeProcesses:
             kept = self._keep_logs()
         phase = CrashPhase.START if self._has_failed_to_start else CrashPhase.SERVICE
         for node, code in crashes:
-            way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None, kept)
+            way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None, kept, self.how_to_restart)
             cause = self._exit_reason(node, code)
             what = f"{self._name_of(node.url)} exited unexpectedly: {cause}"
             short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"

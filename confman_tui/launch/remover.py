@@ -19,7 +19,8 @@ MAX_ATTEMPTS, RETRY_INTERVAL_S = 200, 0.05
 
 
 def main() -> None:
-    """Wait for the program to end, then remove the folder. Arguments: the program's pid and the folder."""
+    """Wait for the program to end, then remove the folder. Arguments: the program's pid and the folder. Without a
+    folder, as for ``--demo-data``, only the nodes are killed."""
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
         signal.signal(number, signal.SIG_IGN)
     groups: list[int] = []
@@ -29,8 +30,7 @@ def main() -> None:
     for group in groups:
         with suppress(OSError):
             os.killpg(group, signal.SIGKILL)
-    folder = Path(sys.argv[2])
-    if not folder.exists():
+    if len(sys.argv) < 3 or not (folder := Path(sys.argv[2])).exists():
         return
     # slow to import, and hardly ever needed
     from confman_tui.launch.data_folder import remove_folder_if_unused

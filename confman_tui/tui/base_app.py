@@ -167,7 +167,8 @@ class BaseApp(GuardedApp):
 
     def copy(self, text: str, label: str) -> None:
         """Copy ``text`` to the clipboard, and report the outcome in a toast, where ``label`` describes the text."""
-        if capabilities.copy_via_tmux(text):
+        is_in_tmux_buffer = capabilities.copy_via_tmux(text)
+        if capabilities.copy_via_pbcopy(text) or is_in_tmux_buffer:
             self.toast(f"Copied: {label}")
         elif capabilities.has_no_clipboard():
             self.toast("This terminal has no clipboard for programs.", "warning")

@@ -18,6 +18,7 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch import data_folder
+from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.launch.ports import choose_ports
 from tests.support.demo_client import ask, wait_agreed
@@ -218,7 +219,13 @@ def test_a_folder_in_use_for_others_or_not_usable_is_refused(tmp_path):
     with pytest.raises(UsageError, match=r"unreadable cluster\.json"):
         DemoCluster(nodes=1, ports="auto", data_dir=folder).start()
     with pytest.raises(UsageError, match="can't be used"):
-        DemoCluster(ports="auto", data_dir=Path("/proc/nowhere")).start()
+        DemoCluster(ports="auto", data_dir=file / "below").start()
+
+
+def test_a_folder_that_finder_has_shown_counts_as_empty(tmp_path):
+    (tmp_path / ".DS_Store").touch()
+    DataFolder.persistent(tmp_path, 1).close()
+    assert (tmp_path / "cluster.json").exists()
 
 
 def test_sweep_spares_folders_in_use_and_of_living_programs(tmp_path, monkeypatch):

@@ -231,7 +231,7 @@ class TestTheLine:
         schedule.close()
 
 
-@pytest.mark.parametrize("kind", [GeventTimer, TimerfdTimer, make_timer])
+@pytest.mark.parametrize("kind", [GeventTimer, pytest.param(TimerfdTimer, marks=pytest.mark.linux), make_timer])
 def test_a_timer_fires_once_for_its_last_setting(kind):
     rung: list[float] = []
     alarm = kind(gevent.get_hub().loop, lambda: rung.append(now()))

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import signal
 import subprocess
 
@@ -200,3 +201,15 @@ def test_the_second_ends_the_screen(output, cluster, tmp_path):
     finally:
         with contextlib.suppress(OSError):
             screen.end()
+
+
+@pytest.mark.heavy
+def test_the_demo_command_advises_no_key_of_the_dashboard(tmp_path):
+    program = StartedProgram(["demo", "--demo-ports", "auto", "--demo-nodes", "1"], tmp_path)
+    try:
+        node = wait_for(lambda: re.search(r"\(process (\d+)\)", program.output.read_text()))
+        os.kill(int(node[1]), signal.SIGKILL)
+        wait_for(lambda: "bring it back (end this command, and run it again)" in program.output.read_text())
+    finally:
+        program.process.terminate()
+        program.wait_end()

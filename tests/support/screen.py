@@ -22,7 +22,8 @@ from tests.support import screen_story
 from tests.support.fake_session import FakeSession
 
 # What they copy must not end up with whoever runs the tests.
-os.environ.pop("TMUX", None)
+for _variable in ("TMUX", "TERM_PROGRAM", "__CFBundleIdentifier"):
+    os.environ.pop(_variable, None)
 
 NOTES_STAY_S = 3600.0
 

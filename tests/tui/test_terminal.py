@@ -7,6 +7,7 @@ import pytest
 
 from confman_tui.tui.terminal import capabilities
 from tests.support import screen_story
+from tests.support.launches import write_program
 from tests.support.needed_programs import need
 from tests.support.screen import open_screen
 
@@ -52,3 +53,14 @@ async def test_in_tmux_its_buffer_gets_what_is_copied(tmp_path, monkeypatch):
             assert board.toasts()[-1] == "This terminal has no clipboard for programs."
     finally:
         tmux("kill-server")
+
+
+@pytest.mark.heavy
+async def test_in_terminal_app_pbcopy_gets_what_is_copied(tmp_path, monkeypatch):
+    write_program(tmp_path / "pbcopy", "import sys; open(__file__ + '.txt', 'wb').write(sys.stdin.buffer.read())")
+    monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
+    monkeypatch.setenv("TERM_PROGRAM", "Apple_Terminal")
+    async with open_screen(tmp_path) as board:
+        await board.play(screen_story.election_run(screen_story.START))
+        await board.press("c")
+        assert board.toasts()[-1] == f"Copied: {(tmp_path / 'pbcopy.txt').read_text()}"

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 import subprocess
-from collections.abc import MutableMapping
+from collections.abc import MutableMapping, Sequence
 
 from confman_tui.core.text.glyphs import LIMITED_TERMINALS
 
 _TMUX_COPY_COMMANDS = (("tmux", "load-buffer", "-w", "-"), ("tmux", "load-buffer", "-"))
 """Tried in order: ``-w`` also sets the outer terminal's clipboard, but needs tmux 3.2."""
-_TMUX_TIMEOUT_S = 2.0
+_COPY_TIMEOUT_S = 2.0
 
 
 def drop_misleading_variables(environ: MutableMapping[str, str]) -> None:
@@ -29,22 +29,27 @@ def drop_misleading_variables(environ: MutableMapping[str, str]) -> None:
 
 def copy_via_tmux(text: str) -> bool:
     """Copy through tmux, which by default drops clipboard escape codes; return False if that is not possible."""
-    if not os.environ.get("TMUX"):
-        return False
+    return bool(os.environ.get("TMUX")) and any(_pipe_to(command, text) for command in _TMUX_COPY_COMMANDS)
+
+
+def copy_via_pbcopy(text: str) -> bool:
+    """Copy in Terminal.app, which ignores clipboard escape codes; return False elsewhere, or if that fails."""
+    is_in_terminal_app = (
+        os.environ.get("TERM_PROGRAM") == "Apple_Terminal"
+        or os.environ.get("__CFBundleIdentifier") == "com.apple.Terminal"  # noqa: SIM112 (tmux leaves this one)
+    )
+    # It decodes its input by the locale.
+    return is_in_terminal_app and _pipe_to(("/usr/bin/env", "LC_ALL=en_US.UTF-8", "pbcopy"), text)
+
+
+def _pipe_to(command: Sequence[str], text: str) -> bool:
     try:
-        return any(
-            subprocess.run(
-                command,
-                input=text.encode(),
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-                timeout=_TMUX_TIMEOUT_S,
-            ).returncode
-            == 0
-            for command in _TMUX_COPY_COMMANDS
+        ended = subprocess.run(
+            command, input=text.encode(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, timeout=_COPY_TIMEOUT_S
         )
     except (OSError, subprocess.TimeoutExpired):
         return False
+    return ended.returncode == 0
 
 
 def has_no_clipboard() -> bool:

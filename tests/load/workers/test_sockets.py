@@ -10,6 +10,7 @@ import zmq
 from locust.exception import RPCError
 from locust.rpc import Message
 
+from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.workers.protocol import gate
 from confman_tui.load.workers.protocol.envelope import MAX_WORKER_MESSAGE_BYTES
 from confman_tui.load.workers.protocol.gate import CHUNK_BYTES, ENDLESS_MESSAGE_TEXT, MAX_BUFFERED_BYTES
@@ -339,6 +340,8 @@ def test_many_connections_with_the_token_share_one_limit_before_they_join():
 
 
 def test_connections_without_the_token_are_bounded_and_workers_still_join():
+    raise_open_file_limit(MAX_UNJOINED_CONNECTIONS + 40, 2)  # both ends are in this process
+
     def work():
         master = Receiver()
         with ExitStack() as stack:

@@ -53,7 +53,8 @@ async def test_draws_in_a_child_process_of_low_priority(renderer):
     assert child.nice() >= 5
     assert os.getpgid(child.pid) == child.pid
     assert os.getsid(child.pid) == os.getsid(0)
-    assert any("plotext" in entry.path for entry in child.memory_maps())
+    if psutil.LINUX:
+        assert any("plotext" in entry.path for entry in child.memory_maps())
 
 
 async def test_of_waiting_requests_the_newest_counts(renderer):
