@@ -380,9 +380,19 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
         ends: list[asyncio.Task[object]] = [asyncio.create_task(session.stops.user_quit.wait())]
         if lines is not None:
             ends.append(asyncio.create_task(lines.wait_until_closed()))
-        await asyncio.wait(ends, timeout=settings.watch_s, return_when=asyncio.FIRST_COMPLETED)
-        for end in ends:
-            end.cancel()
+        if settings.watch_s is not None:
+            ends.append(asyncio.create_task(asyncio.sleep(settings.watch_s)))
+        other_system = asyncio.create_task(session.wait_for_other_system())
+        try:
+            await asyncio.wait([*ends, other_system], return_when=asyncio.FIRST_COMPLETED)
+            if other_system.done():
+                other_system.result()
+                session.prepare_to_reopen()
+                await open_cluster(session)
+                await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for task in (*ends, other_system):
+                task.cancel()
         if lines is not None:
             lines.print_summary(summary_json_line(session))
 

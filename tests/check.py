@@ -18,6 +18,7 @@ LINTERS = (
     "python -m tests.support.plain_code",
     "lint-imports",
     "mypy",
+    "mypy --platform darwin --cache-dir .mypy_cache/darwin",
 )
 TESTS = ("pytest -q", "pytest -q -m 'heavy and not slow'")
 

@@ -2,6 +2,7 @@
 
 import re
 import shlex
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.keys.table import ACTIONS, format_key
 from tests.support.launches import write_manual_files, write_program
+from tests.support.needed_programs import need
 
 TOP = Path(__file__).parent.parent
 PAGES = {
@@ -132,6 +134,26 @@ def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     words = shlex.split(line.partition(" > ")[0].removesuffix("&"), comments=True)
     parsed = parse(words[1:])
     resolve(parsed.command, parsed.flags, {}, tmp_path / "config.toml", None)
+
+
+def pasted_commands(text):
+    """Yield the page's blocks of commands, and the commands of its transcripts."""
+    for language, block in re.findall(r"^ *```(\w*)\n(.*?)^ *```$", text, flags=re.DOTALL | re.MULTILINE):
+        if language == "console":
+            yield from re.findall(r"^\$ (.+)", block.replace("\\\n", ""), flags=re.MULTILINE)
+        elif language == "sh" or (not language and re.match(r"\s*(confman-tui|python3?|uvx?|export) ", block)):
+            yield block
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_its_commands_can_be_pasted_into_zsh_and_bash(page):
+    """At zsh's prompt, ``#`` starts no comment, a pattern without a match is an error, and ``=word`` is a path."""
+    commands = "\n".join(pasted_commands(PAGES[page]))
+    unquoted = re.sub(r"'[^']*'|\"[^\"!]*\"|\$!", "x", commands)
+    assert re.findall(r".*(?:[#*?\[!]| =).*", unquoted) == []
+    for shell in ("bash", "zsh"):
+        need(shell)
+        subprocess.run([shell, "-n"], input=commands, text=True, check=True)
 
 
 def test_there_are_such_lines():

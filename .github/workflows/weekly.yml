@@ -20,14 +20,15 @@ jobs:
       stage: ${{ matrix.stage }}
 
   macos:
-    # No test runs on macOS. This only shows whether the program starts there.
-    name: start on macOS
+    name: suite on macOS
     runs-on: macos-latest
-    timeout-minutes: 15
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.11"
-      - run: python -m pip install -q -c .ci/constraints.txt .
+          # On arm64, gevent has no wheel for 3.11.
+          python-version: "3.13"
+      - run: python -m pip install -q -c .ci/constraints.txt -e '.[dev]'
       - run: confman-tui --demo --headless --scenario write-1u --duration 2 --output-dir "$RUNNER_TEMP/results"
+      - run: pytest -q

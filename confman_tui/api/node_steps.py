@@ -12,7 +12,7 @@ from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, ConfmanTuiError, UsageError
 from confman_tui.faults import report
-from confman_tui.faults.confirmation import confirmation_required_error
+from confman_tui.faults.confirmation import check_possible_targets, confirmation_required_error
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.session.cluster_access.connection import ClusterConnection
@@ -122,6 +122,7 @@ async def _inject(cluster: ClusterConnection, settings: Settings, kind: FaultKin
         raise confirmation_required_error("This step", preview.commands, "yes=True")
     await _find_leader(cluster, settings)
     await cluster.monitor.wait_for_conclusive_health()
+    await asyncio.to_thread(check_possible_targets, tracker.injector, kind, [node])
     await tracker.prepare(kind, node, [node], by=BY_USER)
     tracker.inject(kind, node, BY_USER)
     cycle = tracker.log.cycles[-1]

@@ -85,6 +85,9 @@ class Observation:
             self.missed_terms.record_unobserved(interval)
         return found
 
+    def end_lasting(self, now: float) -> list[Unobserved]:
+        return [interval for node in tuple(self._lasting) for interval in self._end(node, now)]
+
     def _unpolled_until(self, at: float, in_flight_s: float = 0.0) -> Iterator[Unobserved]:
         since = self._polled_until
         if since is not None and at - since > self._poll_s + in_flight_s + MIN_UNOBSERVED_S:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import mmap
 import os
+import sys
 import tempfile
 import weakref
+from contextlib import suppress
 from struct import Struct
 
 _IN_MEMORY = "/dev/shm"
@@ -54,9 +56,11 @@ class SharedWriteTimes:
 
 
 def _create_anonymous_file() -> int:
-    try:
-        descriptor = os.memfd_create("confman-tui-stamp")
-    except (AttributeError, OSError):  # Linux only; Pythons built for older systems and some sandboxes lack it
+    descriptor = None
+    if sys.platform == "linux":
+        with suppress(AttributeError, OSError):  # Pythons built for older systems and some sandboxes lack it
+            descriptor = os.memfd_create("confman-tui-stamp")
+    if descriptor is None:
         with tempfile.TemporaryFile(dir=_IN_MEMORY if os.access(_IN_MEMORY, os.W_OK) else None) as file:
             descriptor = os.dup(file.fileno())
     os.write(descriptor, bytes(mmap.PAGESIZE))  # on a full disk, a store into a mapped hole would raise SIGBUS

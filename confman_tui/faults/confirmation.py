@@ -11,7 +11,7 @@ from math import inf
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.core.text.secret_forms import redact_secrets
-from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.faults.injection import FaultInjectionMethods
@@ -33,6 +33,23 @@ def restart_order(injector: FaultInjector) -> list[str]:
     return sorted((member.label for member in view.membership.members), key=lambda node: node == view.leader)
 
 
+def check_possible_targets(injector: FaultInjector, kind: FaultKind, nodes: Sequence[str]) -> list[str]:
+    """Return the warnings of `FaultInjector.check_signal` for a fault on any one of these nodes. Raises
+    NotTheNodeError if it is refused on all; otherwise a node is refused only when its turn comes."""
+    warnings = []
+    refusals = []
+    for node in nodes:
+        try:
+            warnings.append(injector.check_signal(kind, node))
+        except NotTheNodeError as error:
+            refusals.append(error)
+        except FaultRefusedError:
+            continue  # no process was found, which may have changed by then
+    if refusals and not warnings:
+        raise refusals[0]
+    return list(dict.fromkeys(filter(None, warnings)))
+
+
 def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan:
     """Return the first fault's plan, with ``commands`` extended to cover the whole drill. Raises FaultRefusedError."""
     kind = fault_kind_of_drill(fault)
@@ -50,6 +67,9 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         lines.append(f"# then {rounds - 1} more time{plural_s(rounds - 1)}, for the leader at that time:")
         lines += [_command_template(injector.fault_methods, action) for action in (kind, UNDONE_BY[kind])]
     warning = plans[0].warning
+    if rounds > 1 or fault == ROLLING_RESTART:
+        of_any_node = check_possible_targets(injector, kind, view.membership.endpoints)
+        warning = " ".join([warning, *(text for text in of_any_node if text not in warning)]).strip()
     if kind.ends_process and injector.fault_methods.why_unsupported(FaultKind.RESTART):
         warning += f" The {PAST_TENSE[kind]} node stays down, and the drill ends, unless something else starts it."
     return replace(plans[0], commands=tuple(lines), warning=warning)

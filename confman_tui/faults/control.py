@@ -17,6 +17,10 @@ class FaultRefusedError(Exception):
     """A fault that is impossible or not allowed. The text is one clear sentence for the user."""
 
 
+class NotTheNodeError(FaultRefusedError):
+    """The process on a node's port is, or may be, something else than that one node."""
+
+
 class CrashAtStartError(ClusterError):
     """A node ended while its cluster started, and neither a taken port nor a full disk explains that."""
 

@@ -16,18 +16,20 @@ from time import monotonic
 
 from msgspec.structs import replace
 
-from confman_tui.clients.addresses import host_of, port_of
+from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
 from confman_tui.core.text.secret_forms import redact_secrets
-from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S
+from confman_tui.faults.local_nodes import processes_of
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
 from confman_tui.faults.own_processes.restarter import Restarter, why_not_startable
+from confman_tui.faults.own_processes.signal_reach import reach_warning
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,
@@ -58,12 +60,6 @@ _MIN_FALLBACK_MARGIN_S = 2.0
 def lasting_fault_of(kind: FaultKind) -> FaultKind:
     """Return the name under which the guard knows a fault. Faults with the same undo share one."""
     return _FAULT_ENDED_BY[UNDONE_BY[kind]]
-
-
-def _find_process(node: str) -> ListeningProcess:
-    found = find_listener(node)
-    refuse_known_forwarder(node, found.pid)
-    return found
 
 
 class ExternalNodes:
@@ -99,9 +95,11 @@ class ExternalNodes:
         self._cached_lookups: dict[str, tuple[float, ListeningProcess]] = {}
         """(lookup time, process) by node."""
         self._paused: dict[str, ListeningProcess] = {}
+        self._refusals: dict[str, str] = {}
+        """By its identity, why a process has failed its latest `check_signal`."""
         self._next_fault_s: dict[str, float | None] = {}
         self._restarted_by_guard: set[str] = set()
-        self._restarter = Restarter(clock)
+        self.restarter = Restarter(clock)
         self.guard = Guard()
         self._lock = RLock()
         atexit.register(self.close)
@@ -115,15 +113,34 @@ class ExternalNodes:
             ended = self._ended_processes.get(node)
             return "" if ended is None else printable_line(shlex.join(ended.arguments), _MAX_COMMAND_LINE_CHARS)
         with self._lock:
-            self._shown_processes[node] = found = self._paused.get(node) or _find_process(node)
+            self._shown_processes[node] = found = self._paused.get(node) or self._find_process(node)
             return f"pid {found.pid}: {found.command}"
 
-    def check_shown_process(self, node: str, endpoints: Sequence[str]) -> None:
-        """Raise FaultRefusedError if the process that `describe` has shown is a tunnel or proxy or, without
-        ``--allow-faults``, may be one."""
-        if node not in self._paused:
-            pid = self._shown_processes[node].pid
-            require_node_itself(node, pid, endpoints, needs_proof=not self._methods.signals)
+    def check_signal(self, kind: FaultKind, node: str, endpoints: Sequence[str]) -> str:
+        """Return a warning on what else the signal may reach, or "". Raises NotTheNodeError if the node's process is
+        a tunnel or proxy or, without ``--allow-faults``, may be one."""
+        process = self._paused.get(node) or self._find_process(node)
+        listening = processes_of([endpoint for endpoint in endpoints if is_loopback(endpoint)])
+        self._refusals.pop(process.identity, None)
+        try:
+            if node not in self._paused:  # a paused node has passed already, and may have lost its connections since
+                require_node_itself(node, process.pid, listening, needs_proof=not self._methods.signals)
+        except NotTheNodeError as error:
+            self._refusals[process.identity] = str(error)
+            raise
+        return reach_warning(kind, node, process.pid, listening)
+
+    def is_paused(self, node: str) -> bool:
+        """Return whether the process that got our SIGSTOP is stopped now."""
+        process = self._paused.get(node)
+        return process is not None and process.is_stopped()
+
+    def how_it_ran_text(self, node: str) -> str:
+        """Return a clause with the folder and the command line of the node's killed process; empty if none is known."""
+        if (ended := self._ended_processes.get(node)) is None:
+            return ""
+        folder = printable_line(shlex.quote(ended.folder), _MAX_COMMAND_LINE_CHARS) if ended.folder else "its folder"
+        return f"in {folder} it ran as: {self.describe(node, FaultKind.RESTART)}"
 
     def why_shown_process_is_not_startable(self, node: str) -> str:
         """Return a clause that says why the process that `describe` has shown could not be started again, or ""."""
@@ -137,7 +154,7 @@ class ExternalNodes:
 
     def check_start_as_it_ran(self, node: str) -> None:
         """Raise FaultRefusedError unless the node's killed process can be started again now."""
-        if why := self._restarter.why_not(node):
+        if why := self.restarter.why_not(node):
             raise FaultRefusedError(f"nothing was started on port {port_of(node)}: {why}")
 
     def prepare(self, node: str) -> None:
@@ -145,7 +162,7 @@ class ExternalNodes:
         with self._lock, suppress(FaultRefusedError):
             self.guard.start()
             if self._methods.signals or node in self._shown_processes:
-                self._cached_lookups[node] = (monotonic(), _find_process(node))
+                self._cached_lookups[node] = (monotonic(), self._find_process(node))
 
     def limit_next_fault(self, node: str, seconds: float | None) -> None:
         """Say how long the node's next fault may last; None: until it is undone, and a kill is not undone at exit."""
@@ -232,7 +249,7 @@ class ExternalNodes:
         """Start the node again; it outlives this program."""
         if self._methods.starts_as_it_ran:
             self.check_start_as_it_ran(node)
-            return self._restarter.start(node)
+            return self.restarter.start(node)
         by_signal = node in self._ended_processes or not any(kind.ends_process for kind in self._methods.commands)
         must_be_down = by_signal or self._methods.is_shared(FaultKind.RESTART)
         was_restarted = node in self._restarted_by_guard
@@ -248,10 +265,15 @@ class ExternalNodes:
                 with suppress(FaultRefusedError):
                     self.resume(node)
         atexit.unregister(self.close)
-        self._restarter.close()
+        self.restarter.close()
         return self.guard.close()
 
     # -- processes
+
+    def _find_process(self, node: str) -> ListeningProcess:
+        found = find_listener(node, self._nodes)
+        refuse_known_forwarder(node, found.pid)
+        return found
 
     def _target_process(self, node: str) -> ListeningProcess:
         paused = self._paused.get(node)
@@ -259,9 +281,11 @@ class ExternalNodes:
             return paused
         since, found = self._cached_lookups.pop(node, (-inf, None))
         if found is None or monotonic() - since > PROCESS_LOOKUP_VALID_S:
-            found = _find_process(node)
+            found = self._find_process(node)
+        if found.identity in self._refusals:
+            raise NotTheNodeError(self._refusals[found.identity])
         shown = self._shown_processes.pop(node, None)
-        if shown is not None and (shown.pid, shown.created) != (found.pid, found.created):
+        if shown is not None and shown.identity != found.identity:
             raise FaultRefusedError(
                 f"nothing was done: pid {found.pid} listens on port {port_of(node)} now, not pid {shown.pid} as shown"
             )
@@ -269,7 +293,7 @@ class ExternalNodes:
 
     def _end_process(self, kind: FaultKind, node: str, process: ListeningProcess) -> None:
         if self._methods.starts_as_it_ran:
-            self._restarter.remember(node, process.pid)
+            self.restarter.remember(node, process.pid)
         task = self._task(kind, node, process)
         if task.lasting_fault is not None:
             self.guard.submit(task)
@@ -317,7 +341,7 @@ class ExternalNodes:
         return str(self._log_folder / f"node-{port_of(node)}.log")
 
     def _undo_of(self, kind: FaultKind, node: str, process: ListeningProcess | None) -> Undo:
-        signalled = Undo() if process is None else Undo(pid=process.pid, created=process.created)
+        signalled = Undo() if process is None else Undo(pid=process.pid, identity=process.identity)
         if kind is FaultKind.PAUSE and process is not None:
             return signalled
         log_path = self._restart_log(node) if kind.ends_process else ""

@@ -55,7 +55,7 @@ class FaultLog:
         self.log_positions = LogPositions()
         self._blamed: set[FaultCycle] = set()
 
-    def record(self, request: Fault, undo_error: str = "") -> None:
+    def record(self, request: Fault, undo_error: str = "", *, is_signalled_pause: bool = False) -> None:
         """Record a fault or an undo. ``undo_error`` is set if the undo could not even be started."""
         if not undo_error:
             self.requests.append(request)
@@ -71,7 +71,8 @@ class FaultLog:
             votes = bool(self.view.membership.votes([node])) or any(
                 earlier.was_voter for earlier in self.unrecovered(node)
             )
-            self.cycles.append(FaultCycle(request, self.limits, self.view.presumed_leader == node, votes))
+            leads = self.view.presumed_leader == node
+            self.cycles.append(FaultCycle(request, self.limits, leads, votes, is_signalled_pause=is_signalled_pause))
             self._tracked_cycles = [
                 *(tracked for tracked in self._tracked_cycles if tracked.open or tracked.node != node),
                 self.cycles[-1],
@@ -208,7 +209,7 @@ def _may_have_deposed_leader(cycle: FaultCycle, at: float) -> bool:
     command = cycle.fault.command
     if cycle.no_effect_reason or (command is not None and command.failed):
         return False
-    starts = [cycle.effect_at, None if command is None else command.returned]
+    starts = [cycle.effect_at, fault.at if command is None else command.returned]
     if fault.kind not in (FaultKind.KILL, FaultKind.PAUSE):
         # These reach the cluster before polls of the node show them: a stopping leader hands over first.
         starts.append(fault.at)

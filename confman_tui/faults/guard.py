@@ -44,8 +44,8 @@ class Undo(msgspec.Struct, frozen=True):
     argv: tuple[str, ...] = ()
     pid: int = 0
     """The process that was signalled. A restart waits until it has ended."""
-    created: float = 0.0
-    """When process `pid` was created, according to psutil. This tells it from a later process with the same pid."""
+    identity: str = ""
+    """Tells that process from a later one with the same pid."""
     log_path: str = ""
     """The output file, if the command is a restart."""
     is_shared: bool = False

@@ -29,8 +29,6 @@ COMMAND_TIMEOUT_AT_EXIT_S = 5.0
 UNDO_ATTEMPTS_AT_EXIT = 3
 SHUTDOWN_WAIT_AT_EXIT_S = 20.0
 """How long after a kill or stop the guard waits, at its exit, for the node to go down before it restarts the node."""
-_CREATION_TIME_TOLERANCE_S = 2.0
-"""A pid is the same process if its creation time matches this closely: clocks change."""
 _SHUTDOWN_CHECK_EVERY_S = 0.2
 
 
@@ -207,7 +205,7 @@ class _NodeGuard:
 
 def _is_running(undo: Undo) -> bool:
     """Return whether the process that was signalled is known, and has not ended."""
-    return bool(undo.pid) and still_runs(undo.pid, undo.created, _CREATION_TIME_TOLERANCE_S) is not False
+    return bool(undo.pid) and still_runs(undo.pid, undo.identity) is not False
 
 
 def _needs_no_restart(fault: _LastingFault) -> bool:

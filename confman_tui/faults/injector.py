@@ -12,7 +12,7 @@ from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import BY_USER, Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock, now
-from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl
+from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl, NotTheNodeError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
@@ -107,10 +107,9 @@ class FaultInjector:
             risk = self.quorum_risk(kind, node, peer)
             target = self._control_for(kind).describe(node, kind, peer)
             signalled = self._nodes_without_command(kind) if by_key else None
-            if signalled is not None:
-                self._refuse_forwarder(signalled, node)
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
+            warnings += filter(None, [self.check_signal(kind, node)])
             undo_line, undo_warning = self._describe_undo(UNDONE_BY[kind], node, peer, signalled)
             warnings += filter(None, [undo_warning])
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.demo:
@@ -125,11 +124,34 @@ class FaultInjector:
         methods = self.fault_methods
         return self.external_nodes if methods.asks_user and kind not in methods.commands else None
 
-    def _refuse_forwarder(self, external: ExternalNodes, node: str) -> None:
-        view = self.log.view
-        if node in view.membership.proxies:
-            raise FaultRefusedError(f"{self.short_name(node)} is a proxy: faults need the members' own addresses")
-        external.check_shown_process(node, view.membership.endpoints)
+    def _signalled_nodes(self, kind: FaultKind) -> ExternalNodes | None:
+        """Return the user's nodes if this fault is a signal to their processes."""
+        return self.external_nodes if self.local is None and kind not in self.fault_methods.commands else None
+
+    def check_signal(self, kind: FaultKind, node: str) -> str:
+        """Look at the user's process that this fault would signal, for a key, a drill, a schedule or the API. Return a
+        warning on what else it may reach, or "". Raises FaultRefusedError; blocks for up to a few hundred ms."""
+        if (external := self._signalled_nodes(kind)) is None:
+            return ""
+        membership = self.log.view.membership
+        if node in membership.proxies:
+            raise NotTheNodeError(f"{self.short_name(node)} is a proxy: faults need the members' own addresses")
+        return external.check_signal(kind, node, membership.endpoints)
+
+    def check_paused_processes(self) -> None:
+        """Record the state of each process whose pause is still to be confirmed."""
+        for cycle in self.log.unrecovered():
+            if cycle.awaits_process_state and self.external_nodes is not None:
+                cycle.is_process_stopped = self.external_nodes.is_paused(cycle.node)
+
+    def why_no_restart_by_key(self, fault: Fault) -> str:
+        """Return a clause that says why the dashboard can't start the node that this fault has ended, or ""."""
+        if not fault.kind.ends_process or (external := self._nodes_without_command(FaultKind.RESTART)) is None:
+            return ""
+        if any(cycle.fault.kind.affects_links for cycle in self.log.awaiting_undo(fault.node)):
+            return ""  # the key is still needed to heal it
+        why = why_not_allowed(self.log, self.fault_methods, FaultKind.RESTART, fault.node, by_key=True)
+        return why or external.restarter.why_never(fault.node)
 
     def _describe_undo(self, undo: FaultKind, node: str, peer: str, signalled: ExternalNodes | None) -> tuple[str, str]:
         """Return (the undo's confirmation line, a warning or ""). ``signalled`` has shown the process for a key."""
@@ -298,11 +320,14 @@ class FaultInjector:
             with suppress(FaultRefusedError):
                 return f"to {undo} it, run: {self._control.describe(cycle.node, undo)}"
         if undo is FaultKind.RESTART and not self.fault_methods.demo:
-            ran_as = self._control.describe(cycle.node, undo) if undo not in self.fault_methods.commands else ""
-            return "start it yourself" + (f"; it ran as: {ran_as}" if ran_as else " (there is no usable --restart-cmd)")
+            external = self._signalled_nodes(undo)
+            if external is not None and (how_it_ran := external.how_it_ran_text(cycle.node)):
+                return f"start it yourself, with the environment variables that it had; {how_it_ran}"
+            return "start it yourself (there is no usable --restart-cmd)"
         return ""
 
     def _apply(self, kind: FaultKind, node: str, by: str, amount: float | None, peer: str = "") -> Fault:
+        self.check_paused_processes()  # this request may end a pause
         at = self.clock()
         amount = kind.traits.default_amount if amount is None else amount
         command = self._send_to_nodes(kind, node, amount, peer)
@@ -312,7 +337,8 @@ class FaultInjector:
         if kind is FaultKind.HEAL:
             peer = max((cycle.fault.peer for cycle in self.log.awaiting_undo(node)), default="")
         fault = Fault(kind, node, at, by, amount, command, peer)
-        self.log.record(fault)
+        self.log.record(fault, is_signalled_pause=kind is FaultKind.PAUSE and self._signalled_nodes(kind) is not None)
+        self.check_paused_processes()
         return fault
 
     def _send_to_nodes(self, kind: FaultKind, node: str, amount: float | None, peer: str) -> FaultCommand | None:

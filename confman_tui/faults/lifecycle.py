@@ -32,6 +32,8 @@ _LATE_EXIT_WINDOW_S = 60.0
 """An exit within this time after a successful kill or stop command is still attributed to that command."""
 _SIGNAL_DELAY_S = 0.1
 """How long a process may still respond after it was signalled."""
+_STAYS_STOPPED_S = 0.25
+"""A parent that continues its stopped child, as tmux does with a pane's command, has done so by then."""
 
 
 class FaultTransition(Enum):
@@ -134,6 +136,10 @@ class FaultCycle:
     """Whether the node's failure to recover has already been counted in a run's verdict."""
     is_cut_short_in_verdict: bool = False
     """Whether a run's verdict has counted that the fault was cut short."""
+    is_signalled_pause: bool = False
+    """Whether it is a SIGSTOP to a process of the user's, which only that process's state confirms."""
+    is_process_stopped: bool = False
+    """The latest state of that process."""
     _still_responded: bool = False
     """Whether the node still responded when the fault should already have been visible."""
     _was_refused: bool = False
@@ -144,8 +150,13 @@ class FaultCycle:
 
     def __post_init__(self) -> None:
         if self.fault.command is None:
-            self.finished_at = self.effect_at = self.fault.at
-            self.confirmed_by = "program"
+            self.finished_at = self.fault.at
+            if not self.is_signalled_pause:
+                self._confirm_as_applied()
+
+    def _confirm_as_applied(self) -> None:
+        self.effect_at = self.fault.at
+        self.confirmed_by = "program"
 
     @property
     def node(self) -> str:
@@ -160,6 +171,10 @@ class FaultCycle:
     def effect_pending(self) -> bool:
         """Whether it is still unknown if the fault takes effect."""
         return self.effect_at is None and not self.no_effect_reason
+
+    @property
+    def awaits_process_state(self) -> bool:
+        return self.is_signalled_pause and self.effect_pending
 
     @property
     def began_at(self) -> float | None:
@@ -199,7 +214,9 @@ class FaultCycle:
 
     def record_undo_request(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
         """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
-        if self.effect_pending and (command := self.fault.command) is not None:
+        if self.awaits_process_state:
+            yield self._decide_by_process_state()
+        elif self.effect_pending and (command := self.fault.command) is not None:
             if command.problem or self._still_responded or command.returned is None:
                 yield self._mark_no_effect()
             else:
@@ -230,7 +247,9 @@ class FaultCycle:
         if self.finished_at is None and command is not None and command.returned is not None:
             self.finished_at = command.returned
             yield FaultTransition.FINISHED
-        if self.ended_at is None:
+        if self.awaits_process_state:
+            yield from self._observe_process_state(view)
+        elif self.ended_at is None:
             yield from self._observe_effect(view)
         if self.effect_at is None:
             return
@@ -253,6 +272,20 @@ class FaultCycle:
         late = self.fault.kind.ends_process and now - self.fault.at < _LATE_EXIT_WINDOW_S
         succeeded = self.fault.command is not None and not self.fault.command.problem
         return self.open or (bool(self.no_effect_reason) and late and succeeded)
+
+    def _observe_process_state(self, view: ClusterView) -> Iterator[FaultTransition]:
+        """A process that is neither stopped nor responds gets more time: it stops only when its disk I/O has ended."""
+        due_at = self.fault.at + _STAYS_STOPPED_S
+        has_responded = (view.node(self.node).last_answer or 0.0) > due_at
+        if view.at >= due_at and (self.is_process_stopped or has_responded or view.at > due_at + EFFECT_WITHIN_S):
+            yield self._decide_by_process_state()
+
+    def _decide_by_process_state(self) -> FaultTransition:
+        if self.is_process_stopped:
+            self._confirm_as_applied()
+            return FaultTransition.CONFIRMED
+        self.no_effect_reason = "its process was not seen to stay stopped after SIGSTOP"
+        return FaultTransition.NO_EFFECT
 
     def _observe_effect(self, view: ClusterView) -> Iterator[FaultTransition]:
         command = self.fault.command

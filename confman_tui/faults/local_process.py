@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import socket
+import sys
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
@@ -14,14 +15,13 @@ import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.clients.http_failures import printable_line
-from confman_tui.core.machine.processes import PROCESS_ERRORS, still_runs
+from confman_tui.core.machine.processes import PROCESS_ERRORS, identity_of, still_runs
 from confman_tui.core.text.secret_forms import redact_secrets
-from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 
 WILDCARD_ADDRESSES = frozenset({"0.0.0.0", "::", ""})
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _MAX_COMMAND_CHARS = 160
-_CREATION_TIME_TOLERANCE_S = 0.02
 
 
 def format_command(arguments: Sequence[str]) -> str:
@@ -31,24 +31,27 @@ def format_command(arguments: Sequence[str]) -> str:
 @dataclass(frozen=True, slots=True)
 class ListeningProcess:
     pid: int
-    created: float
-    """The process's creation time according to psutil, which guards against pid reuse."""
+    identity: str
+    """Tells it from a later process with the same pid."""
     command: str
     """The command line for display: shortened, and with secrets redacted."""
     arguments: tuple[str, ...] = ()
     """The whole command line, redacted."""
+    folder: str = ""
+    """Its working folder; empty if that can't be read."""
 
     def send_signal(self, signal_number: signal.Signals) -> bool:
         """Send a signal if this same process still runs; return False if it is gone."""
         try:
             with ExitStack() as opened:
                 send = partial(os.kill, self.pid)
-                with suppress(AttributeError, OSError):  # not every Python, kernel or sandbox has it
-                    # From here on, the descriptor refers to one process, even if its pid is reused.
-                    handle = os.pidfd_open(self.pid)
-                    opened.callback(os.close, handle)
-                    send = partial(signal.pidfd_send_signal, handle)
-                runs = still_runs(self.pid, self.created, _CREATION_TIME_TOLERANCE_S)
+                if sys.platform == "linux":
+                    with suppress(AttributeError, OSError):  # not every Python, kernel or sandbox has it
+                        # From here on, the descriptor refers to one process, even if its pid is reused.
+                        handle = os.pidfd_open(self.pid)
+                        opened.callback(os.close, handle)
+                        send = partial(signal.pidfd_send_signal, handle)
+                runs = still_runs(self.pid, self.identity)
                 if runs is False:
                     return False
                 if runs is None and signal_number != signal.SIGCONT:  # which harms no other process
@@ -61,7 +64,13 @@ class ListeningProcess:
         return True
 
     def alive(self) -> bool:
-        return still_runs(self.pid, self.created, _CREATION_TIME_TOLERANCE_S) is not False
+        return still_runs(self.pid, self.identity) is not False
+
+    def is_stopped(self) -> bool:
+        try:
+            return psutil.Process(self.pid).status() in (psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP)
+        except PROCESS_ERRORS:
+            return False
 
 
 def _host_addresses(node: str) -> frozenset[str]:
@@ -90,26 +99,28 @@ def listening_sockets() -> list[tuple[str, int, int | None]]:
     return found
 
 
-def _sockets_on_port(port: int) -> list[tuple[str, int | None]]:
-    """Return (address, pid) of each socket that listens on the port; pid is None if the OS does not reveal it."""
+def _owners_of(node: str, sockets: Sequence[tuple[str, int, int | None]]) -> list[int | None]:
+    """Return the pid of each of the `listening_sockets` that takes the connections to a node on the loopback."""
+    on_port = [(address, pid) for address, port, pid in sockets if port == port_of(node)]
+    exact = [pid for address, pid in on_port if strip_ipv4_mapped_prefix(address) in _host_addresses(node)]
+    return exact or [pid for address, pid in on_port if address in WILDCARD_ADDRESSES]
+
+
+def find_listener(node: str, nodes: Sequence[str] = ()) -> ListeningProcess:
+    """Return this user's process that listens on the node's loopback port. Raises FaultRefusedError if there is not
+    exactly one, if it is this program or one of its ancestors, or if it also listens for another of the ``nodes``."""
+    port = port_of(node)
+    if not is_loopback(node):
+        raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
     try:
-        return [(address, pid) for address, at, pid in listening_sockets() if at == port]
+        sockets = listening_sockets()
     except OSError as error:
         raise FaultRefusedError(
             f"this system doesn't show which process listens on port {port}: {error.filename or error.strerror}"
         ) from error
-
-
-def find_listener(node: str) -> ListeningProcess:
-    """Return this user's process that listens on the node's loopback port. Raises FaultRefusedError if there is not
-    exactly one, or if it is this program or one of its ancestors."""
-    port = port_of(node)
-    if not is_loopback(node):
-        raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
-    sockets = _sockets_on_port(port)
-    exact = [pid for address, pid in sockets if strip_ipv4_mapped_prefix(address) in _host_addresses(node)]
-    owners = exact or [pid for address, pid in sockets if address in WILDCARD_ADDRESSES]
-    if None in owners or (not sockets and accepts_connections(node)):
+    owners = _owners_of(node, sockets)
+    is_listed = any(listed_port == port for _, listed_port, _ in sockets)
+    if None in owners or (not is_listed and accepts_connections(node)):
         raise FaultRefusedError(f"the process that listens on port {port} belongs to another user")
     pids = {pid for pid in owners if pid is not None}
     if not pids:
@@ -121,7 +132,13 @@ def find_listener(node: str) -> ListeningProcess:
         raise FaultRefusedError(
             f"several processes listen on port {port} (pid {several}): can't tell which is the node"
         )
-    return _validated_listener(pids.pop(), port)
+    found = _validated_listener(pids.pop(), port)
+    if any(found.pid in _owners_of(other, sockets) for other in nodes if other != node and is_loopback(other)):
+        raise NotTheNodeError(
+            f"one process (pid {found.pid}) owns the ports of several nodes, so a signal would hit them all: "
+            "give --fault-cmd"
+        )
+    return found
 
 
 def _relatives_listening(pid: int, port: int) -> set[int]:
@@ -151,7 +168,12 @@ def _validated_listener(pid: int, port: int) -> ListeningProcess:
         if pid in {parent.pid for parent in psutil.Process().parents()} or pid == 1:
             raise FaultRefusedError(f"this program was started by the process that listens on port {port} (pid {pid})")
         arguments = process.cmdline() or [process.name()]
-        return ListeningProcess(pid, process.create_time(), format_command(arguments), tuple(redact_secrets(arguments)))
+        if not (identity := identity_of(pid)):
+            raise FaultRefusedError(f"the process that listens on port {port} (pid {pid}) can't be inspected")
+        folder = ""
+        with suppress(*PROCESS_ERRORS):
+            folder = process.cwd()
+        return ListeningProcess(pid, identity, format_command(arguments), tuple(redact_secrets(arguments)), folder)
     except psutil.NoSuchProcess as error:
         raise FaultRefusedError(f"the process that listened on port {port} has just ended") from error
     except psutil.AccessDenied as error:

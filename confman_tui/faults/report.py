@@ -211,7 +211,13 @@ def without_effect(cycle: FaultCycle) -> Statement:
     advice = (
         "a cut link shows only after an election timeout; a longer --wait allows for that" if may_show_later else ""
     )
-    return FaultWithoutEffect(nodes=(cycle.node,), fault=cycle.fault.kind, why=cycle.no_effect_reason, advice=advice)
+    return FaultWithoutEffect(
+        nodes=(cycle.node,),
+        fault=cycle.fault.kind,
+        why=cycle.no_effect_reason,
+        advice=advice,
+        is_signalled_pause=cycle.is_signalled_pause,
+    )
 
 
 def returned_early(cycle: FaultCycle) -> Statement:

@@ -31,6 +31,13 @@ class FaultCommandStarted(Note, frozen=True):
     line: str
 
 
+class NodeStartedAgain(Note, frozen=True):
+    """This program has started a node of the user's as it ran, and leaves it running."""
+
+    kind = "node_started_again"
+    pid: int
+
+
 class FaultCutShort(Statement, frozen=True):
     """The fault was undone after ``seconds`` without a leader or an acknowledged write."""
 
@@ -64,6 +71,7 @@ class FaultWithoutEffect(Statement, frozen=True):
     fault: FaultKind
     why: str
     advice: str
+    is_signalled_pause: bool = False
 
 
 class FaultAfterLoad(Statement, frozen=True):

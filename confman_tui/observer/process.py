@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import sys
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -339,7 +340,9 @@ class ObserverService:
 
 def _set_batch_scheduling(enabled: bool) -> None:
     """Switch Linux's SCHED_BATCH on or off. With it, polls wait for a free core instead of pre-empting the load."""
-    with suppress(AttributeError, OSError):  # not available outside Linux, or not allowed
+    if sys.platform != "linux":
+        return
+    with suppress(AttributeError, OSError):  # not every sandbox allows it
         os.sched_setscheduler(0, os.SCHED_BATCH if enabled else os.SCHED_OTHER, os.sched_param(0))
 
 

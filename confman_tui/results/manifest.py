@@ -200,6 +200,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
+    writer_identity: str = ""
+    """Shows that it is the same process although the wall clock was set, which moves its start time."""
     metrics: ManifestMetrics = msgspec.field(default=ManifestMetrics(), name="figures")
     """The run's main metrics and its verdict."""
     watch_reasons: tuple[ExitReason, ...] = ()

@@ -78,7 +78,7 @@ def _may_be_in_force(cycle: FaultCycle) -> bool:
     command = None if cycle.undo is None else cycle.undo.command
     if command is not None and command.returned is not None and not command.problem:
         return False
-    return not (cycle.no_effect_reason and cycle.fault.kind.ends_process)
+    return not (cycle.no_effect_reason and (cycle.fault.kind.ends_process or cycle.is_signalled_pause))
 
 
 def _impaired_node_text(injector: FaultInjector, cycle: FaultCycle) -> str:

@@ -8,12 +8,12 @@ from dataclasses import replace
 from confman_tui.checks.reads.finding import read_promise
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
-from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError
+from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.control import CrashAtStartError
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.selection import planned_scenarios
-from confman_tui.session.cluster_access.connect_errors import environment_hint
+from confman_tui.session.cluster_access.connect_errors import SearchStoppedError, environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.demo_start import chosen_node_names, start_and_identify_demo
 from confman_tui.session.cluster_access.identify import find_cluster
@@ -121,7 +121,7 @@ def _stopped_before_open(session: Session) -> bool:
     """Return whether the program is exiting. Raises ClusterError if the user stopped only the opening, because nothing
     may run without checked credentials and a reserved tier."""
     if session.stopping() and not session.stops.exiting.is_set():
-        raise ClusterError("stopped while looking for the cluster")
+        raise SearchStoppedError
     return session.stopping()
 
 
@@ -138,7 +138,10 @@ async def connect(session: Session, *, demo: bool = False) -> ClusterConnection:
 
 
 async def _connect(session: Session, *, demo: bool) -> ClusterConnection:
+    earlier = session.connection
     await session.close_connection()
+    if earlier is not None:
+        earlier.monitor.end_unobserved_time()
     session.uses_local_cluster = demo
     processes = None
     if demo:

@@ -34,6 +34,7 @@ from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.after_restart import follow_restarts
 from confman_tui.session.running.capacity_search import run_capacity_search
 from confman_tui.session.running.drill import run_drill
+from confman_tui.session.running.late_cluster import connect_when_cluster_appears
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import WatchSession, session_for
@@ -192,6 +193,9 @@ class SessionThread:
             first = Activity(self._settings.command, partial(self._run_command, command))
         activities = self._activities = ActivityRunner(session, first)
         following = asyncio.create_task(follow_restarts(session, activities), name="restarts")
+        connecting = asyncio.create_task(
+            connect_when_cluster_appears(session, activities, _FIND_CLUSTER_ACTIVITY), name="late cluster"
+        )
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_on_loop(activities, finish_checks=False)
@@ -204,6 +208,7 @@ class SessionThread:
             self._crash = self._crash or error
         finally:
             following.cancel()
+            connecting.cancel()
             session.abandon()
             self._emit(PhaseChanged(Phase.CLOSED, now()))
 

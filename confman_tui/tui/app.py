@@ -52,7 +52,7 @@ from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived, QuitRequested
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
-from confman_tui.tui.state.event_log import deferred_run_message
+from confman_tui.tui.state.event_log import deferred_run_message, notice_with_names
 from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
@@ -217,7 +217,7 @@ class ConfmanApp(
         if isinstance(event, NoticeGiven) and self.quit_started_at is not None:
             self.shutdown_problems.append(event)
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
-            self.toast(event.text, "error" if event.level is Level.ERROR else "warning")
+            self.toast(notice_with_names(event, self.state.names), "error" if event.level is Level.ERROR else "warning")
         elif isinstance(event, VerificationEnded) and event.result.failed:
             self.toast(f"{event.scenario}: {violations_text(event.result, NodeNames(self.state.names))}", "error")
         elif isinstance(event, LateWritesFound):

@@ -16,6 +16,7 @@ from confman_tui.faults.statements import (
     FaultUndoneByGuard,
     FaultWithoutEffect,
     GracefulKill,
+    NodeStartedAgain,
     NotRecovered,
     OutageBeforeFault,
     RecoveredAfterLoad,
@@ -59,6 +60,13 @@ class FaultCommandStartedWording(NoteWording[FaultCommandStarted]):
         return f"{found.action} {nodes_text(found, names)}: running {found.line}"
 
 
+class NodeStartedAgainWording(NoteWording[NodeStartedAgain]):
+    label = "node recovery"
+
+    def sentence(self, found: NodeStartedAgain, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} has the new pid {found.pid}: a stop script with pid files may miss it"
+
+
 class FaultCutShortWording(Wording[FaultCutShort]):
     advice = Advice("fault cut short", "read the other nodes' logs for why they did not take over")
     with_leader = advice.unless("there was a leader", "read the leader's log for why it acknowledged no write")
@@ -94,12 +102,17 @@ class OutageBeforeFaultWording(Wording[OutageBeforeFault]):
 class FaultWithoutEffectWording(Wording[FaultWithoutEffect]):
     advice = _NOT_INJECTED
     by_command = advice.unless("its command had no effect", "run the fault's command by hand")
+    continued = advice.unless(
+        "its process did not stay stopped", "start the node from a shell; tmux continues a pane's own command at once"
+    )
 
     def sentence(self, found: FaultWithoutEffect, names: NodeNames) -> str:
         why = found.why or "the run ended before any effect was seen"
         return f"{nodes_text(found, names)} was not {PAST_TENSE[found.fault]}: {why}{in_brackets(found.advice)}"
 
     def advice_on(self, found: FaultWithoutEffect, context: AdviceContext) -> Advice:
+        if found.is_signalled_pause and found.why:
+            return self.continued
         has_command = any(fault.command is not None for run in context.runs for fault in run.faults)
         return self.by_command if has_command and found.why else self.advice
 

@@ -160,3 +160,10 @@ def test_what_the_restart_will_be_like_is_said_before_the_kill(cluster, listener
 def test_a_kill_drill_warns_that_it_does_not_start_the_node(cluster):
     cluster.start()
     assert "stays down" in preview_drill(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 2).warning
+
+
+def test_the_dashboard_learns_with_the_kill_whether_it_can_start_the_node(cluster):
+    cluster.start(output=subprocess.PIPE)
+    injector = cluster.injector()
+    fault = injector.inject(KILL, cluster.node, by_key=True)
+    assert injector.why_no_restart_by_key(fault) == "it writes to a pipe; start it again yourself"

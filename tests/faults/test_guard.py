@@ -13,6 +13,7 @@ import pytest
 
 from confman_tui.core.child_process import start as child_start
 from confman_tui.core.child_process.pipes import receive, send
+from confman_tui.core.machine.processes import identity_of
 from confman_tui.faults import (
     external_nodes,
     guard,
@@ -123,12 +124,12 @@ def test_an_undo_that_fails_after_the_program_has_gone_is_said_on_the_terminal(m
     assert "hunter2" not in said
 
 
-@pytest.mark.parametrize(("older_s", "resumed"), [(0.0, True), (10.0, False)])
-def test_only_the_process_that_was_paused_is_resumed(monkeypatch, tmp_path, older_s, resumed):
+@pytest.mark.parametrize("resumed", [True, False])
+def test_only_the_process_that_was_paused_is_resumed(monkeypatch, tmp_path, resumed):
     with listener() as (_, process):
         process.suspend()
         wait_for(lambda: process.status() == psutil.STATUS_STOPPED)
-        undo = Undo(pid=process.pid, created=process.create_time() - older_s)
+        undo = Undo(pid=process.pid, identity=identity_of(process.pid if resumed else os.getpid()))
         with served(monkeypatch, tmp_path) as pipes:
             problem_of(pipes, Task("a", lasting_fault=FaultKind.PAUSE, undo=undo))
         assert (process.status() != psutil.STATUS_STOPPED) == resumed
@@ -189,7 +190,7 @@ def tasks(control, monkeypatch):
 def test_a_process_that_ends_just_before_its_fault(control, tasks, monkeypatch, fault, word):
     with listener() as (node, _):
         found = find_listener(node)
-    monkeypatch.setattr(external_nodes, "find_listener", lambda _: found)
+    monkeypatch.setattr(external_nodes, "find_listener", lambda *_: found)
     with pytest.raises(FaultRefusedError, match=f"pid {found.pid} exited unexpectedly before it could be {word}"):
         getattr(control, fault)(node)
     assert [task.ends_fault for task in tasks] == ([None, FaultKind.PAUSE] if fault == "pause" else [])
@@ -226,7 +227,7 @@ def test_a_stop_that_does_not_end_the_process(monkeypatch):
 
 def test_a_signal_that_is_too_late_or_not_allowed(monkeypatch):
     with listener() as (_, process), monkeypatch.context() as patch:
-        found = ListeningProcess(process.pid, process.create_time(), "")
+        found = ListeningProcess(process.pid, identity_of(process.pid), "")
         patch.delattr(os, "pidfd_open", raising=False)
         patch.setattr(os, "kill", raising(ProcessLookupError()))
         assert not found.send_signal(signal.SIGTERM)

@@ -121,3 +121,24 @@ def test_a_node_that_answers_after_its_slow_pause_has_returned_early():
 def test_a_node_that_was_restarted_during_its_slow_kill_has_returned_early():
     _, cycle = answering_while_the_command_ran(FaultKind.KILL, NodeState.REFUSED)
     assert (cycle.returned_early_at, cycle.needs_undo) == (104.05, False)
+
+
+@pytest.mark.parametrize(
+    ("is_stopped", "responding", "at", "state"),
+    [
+        (True, (B, C), 100.1, "pending"),
+        (True, (B, C), 100.5, "confirmed"),
+        (False, NODES, 100.5, "no effect"),
+        (False, (B, C), 102.0, "pending"),
+        (False, (B, C), 106.0, "no effect"),
+    ],
+)
+def test_a_signalled_pause_is_confirmed_by_a_process_that_stays_stopped(is_stopped, responding, at, state):
+    log = FaultLog(view_of(NODES, NODES, 100.0))
+    log.record(Fault(FaultKind.PAUSE, A, 100.0), is_signalled_pause=True)
+    (cycle,) = log.cycles
+    cycle.is_process_stopped = is_stopped
+    log.observe(view_of(NODES, responding, at))
+    assert cycle.effect_at == (100.0 if state == "confirmed" else None)
+    assert cycle.effect_pending == (state == "pending")
+    assert log.attribute_leader_loss(A, at) == (None if state == "no effect" else cycle.fault)

@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
@@ -15,10 +16,13 @@ import pytest
 
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
+from confman_tui.faults.own_processes import on_macos, recording
+from confman_tui.faults.own_processes.on_linux import service_unit
 from confman_tui.faults.own_processes.one_time_flags import one_time_setting
-from confman_tui.faults.own_processes.recording import record_start, service_unit
+from confman_tui.faults.own_processes.recording import record_start
 from confman_tui.faults.own_processes.restarter import why_not_startable
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from tests.support.launches import write_program
 from tests.support.needed_programs import need
 from tests.support.odd_servers import free_port
 from tests.support.port_listener import answering_pid
@@ -101,6 +105,65 @@ def node(tmp_path):
             with suppress(psutil.Error):
                 if psutil.Process(pid).cwd() == str(tmp_path):
                     os.kill(pid, signal.SIGKILL)
+
+
+@pytest.fixture
+def as_on_macos(monkeypatch):
+    monkeypatch.setattr(recording, "read_start", on_macos.read_start)
+    monkeypatch.setattr(recording, "read_invocation", on_macos.read_invocation)
+
+
+@pytest.mark.usefixtures("as_on_macos")
+class TestOnMacos:
+    def test_it_is_started_once_after_each_kill_also_as_an_orphan(self, node):
+        node.start("two words", "", "last", variables={"TOKEN": "its own", "XPC_SERVICE_NAME": "0"})
+        for starts in (2, 3):
+            node.kill()
+            (node.folder / "hold").touch()
+            node.control.restart(node.url)
+            wait_for(lambda starts=starts: len(node.starts()) == starts)
+            assert "runs already" in node.control.restarter.why_not(node.url)
+            (node.folder / "hold").unlink()
+            assert [started.pid for started in wait_for(node.control.restarter.take_started)] == [node.serving_pid()]
+        first, *later = [(report["arguments"], report["folder"], report["environment"]) for report in node.reports()]
+        assert later == [first, first]
+
+    @pytest.mark.parametrize("question", ["exe", "cwd", "environ", "cmdline", "open_files"])
+    def test_what_reads_as_empty_is_refused(self, node, monkeypatch, question):
+        pid = node.start()
+        with monkeypatch.context() as patch:
+            patch.setattr(psutil.Process, question, lambda process: "")
+            assert why_not_startable(pid)
+
+    @pytest.mark.parametrize("is_listed", [True, False])
+    @pytest.mark.parametrize(("label", "is_job"), [("homebrew.mxcl.etcd", True), ("application.an.editor.1", False)])
+    def test_a_job_of_launchd_is_refused(self, node, monkeypatch, is_listed, label, is_job):
+        pid = node.start(variables={} if is_listed else {"XPC_SERVICE_NAME": label})
+        write_program(node.folder / "launchctl", f"print('{pid if is_listed else '-'} 0 {label}')")
+        with monkeypatch.context() as patch:
+            patch.setenv("PATH", str(node.folder), prepend=":")
+            patch.setattr(psutil.Process, "ppid", lambda process: 1)
+            assert why_not_startable(pid) == (f"it belongs to the launchd job {label}" if is_job else "")
+
+    def test_a_program_that_was_built_after_the_start_is_refused(self, node):
+        copy = shutil.copy2(sys.executable, node.folder / "program")
+        pid = node.start(
+            program=copy, variables={"PYTHONHOME": sys.base_prefix, "LD_LIBRARY_PATH": f"{sys.base_prefix}/lib"}
+        )
+        assert why_not_startable(pid) == ""
+        os.utime(copy, (0, time.time() + 60))
+        assert "deleted or replaced" in why_not_startable(pid)
+
+
+@pytest.mark.parametrize("is_macos", [False, True])
+def test_a_node_in_a_terminal_is_to_be_started_there(node, request, is_macos):
+    if is_macos:
+        request.getfixturevalue("as_on_macos")
+    for descriptor in (ends := pty.openpty()):
+        node.stack.callback(os.close, descriptor)
+    node.start(before=["setsid", "--ctty"], stdin=ends[1], stdout=ends[1])
+    node.kill()
+    assert node.control.restarter.why_never(node.url).endswith("; start it again in its terminal")
 
 
 def test_it_runs_as_before_and_appends_to_its_files_after_each_kill(node):
@@ -240,7 +303,7 @@ def test_a_title_in_place_of_the_arguments_is_refused(node):
 )
 def test_it_must_be_in_the_same_service_as_this_program(node, monkeypatch, units, why):
     found = iter(units)
-    monkeypatch.setattr("confman_tui.faults.own_processes.recording.service_unit", lambda _: next(found))
+    monkeypatch.setattr("confman_tui.faults.own_processes.on_linux.service_unit", lambda _: next(found))
     refusal = why_not_startable(node.start())
     assert why in refusal
     assert bool(refusal) == bool(why)

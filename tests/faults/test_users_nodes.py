@@ -60,7 +60,7 @@ def test_a_prepared_fault_needs_no_search(control, monkeypatch):
     """So that a schedule's fault is done at its time, however many processes there are."""
     searched: list[str] = []
 
-    def search(node):
+    def search(node, nodes):
         searched.append(node)
         return find_listener(node)
 
@@ -237,12 +237,10 @@ def test_another_users_process(control, monkeypatch):
 def test_another_users_process_that_the_system_does_not_show(control, monkeypatch):
     with listener() as (node, process):
         port = int(node.rpartition(":")[2])
-        monkeypatch.setattr(
-            local_process, "_sockets_on_port", lambda asked: [("127.0.0.1", None)] if asked == port else []
-        )
+        monkeypatch.setattr(local_process, "listening_sockets", lambda: [("127.0.0.1", port, None)])
         with pytest.raises(FaultRefusedError, match="belongs to another user"):
             control.pause(node)
-        monkeypatch.setattr(local_process, "_sockets_on_port", lambda asked: [])
+        monkeypatch.setattr(local_process, "listening_sockets", list)
         with pytest.raises(FaultRefusedError, match="belongs to another user"):
             control.pause(node)
         assert not stopped(process)
@@ -308,7 +306,7 @@ def test_the_process_changed_since_it_was_shown(control):
 def test_a_signal_never_hits_a_process_that_took_over_the_pid():
     with listener() as (node, process):
         found = find_listener(node)
-        imposter = ListeningProcess(found.pid, found.created - 10.0, found.command)
+        imposter = ListeningProcess(found.pid, "another identity", found.command)
         assert not imposter.send_signal(signal.SIGKILL)
         assert process.is_running()
         process.kill()
@@ -323,7 +321,7 @@ def test_isolating_is_for_the_demo_cluster(control):
 
 
 @pytest.mark.linux
-@pytest.mark.parametrize("host", ["127.0.0.1", "127.0.0.2", "0.0.0.0"])
+@pytest.mark.parametrize("host", ["127.0.0.1", pytest.param("127.0.0.2", marks=pytest.mark.linux), "0.0.0.0"])
 def test_the_address_counts_beside_the_port(control, host):
     with listener(host=host) as (node, process):
         assert find_listener(node).pid == process.pid

@@ -815,3 +815,13 @@ async def test_a_start_without_a_restart_command_is_confirmed_first(answer, call
         assert "as it ran: etcd --name a" in board.text()
         await board.press(answer)
         assert board.session.calls == calls
+
+
+@pytest.mark.parametrize("why", ["", "it writes to a terminal; start it again in its terminal"])
+async def test_a_restart_is_offered_only_if_it_is_possible(why, tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS))
+        await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[0], screen_story.START + 3), why))
+        assert ("r restart" in board.text()) == (not why)
+        await board.press("r")
+        assert board.toasts() == ([f":6100 can't be started from here: {why}."] if why else [])

@@ -76,7 +76,7 @@ async def test_a_refused_key_is_not_called_a_missing_cluster(tmp_path):
         refused = "401 from node1: the API key was refused; --api-key or CONFMAN_BENCH_API_KEY"
         await board.emit(PhaseChanged(Phase.OFFLINE, board.clock.now, refused))
         text = board.text()
-        assert "This cluster can't be used" in text
+        assert "This cluster is not in use" in text
         assert refused in text
 
 

@@ -37,6 +37,7 @@ from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
 from confman_tui.cluster.health.without_login import lost_quorum_finding
 from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.start_advice import start_advice
 from confman_tui.cluster.states import (
     FAILED_STATES,
     NO_RESPONSE_STATES,
@@ -173,7 +174,8 @@ class HealthTracker:
             ]
         counted_voters = view.membership.counted.voters if view.membership.counted else None
         if not service.is_possible and _is_unreachable(view, members):
-            unreachable = NoNodeResponds() if view.is_away else ClusterUnreachable()
+            advice = f"Nothing listens there: {how}." if (how := start_advice(view)) else ""
+            unreachable = NoNodeResponds() if view.is_away else ClusterUnreachable(system_advice=advice)
             return ClusterHealth(view.at, tuple(members), (unreachable, *findings), counted_voters=counted_voters)
         has_leader = view.leader is not None
         health = assess(

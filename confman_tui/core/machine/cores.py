@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,10 +11,10 @@ from pathlib import Path
 
 def affinity(pid: int = 0) -> frozenset[int]:
     """Return the numbers of the cores on which a process may run; all of them where the system does not say."""
-    try:
-        return frozenset(os.sched_getaffinity(pid))
-    except (AttributeError, OSError):  # Linux only, and some sandboxes refuse it
-        return frozenset(range(os.cpu_count() or 1))
+    if sys.platform == "linux":
+        with suppress(AttributeError, OSError):  # some sandboxes refuse it
+            return frozenset(os.sched_getaffinity(pid))
+    return frozenset(range(os.cpu_count() or 1))
 
 
 def usable_cores() -> int:

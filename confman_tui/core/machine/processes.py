@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
+import subprocess
 
 import psutil
 
 PROCESS_ERRORS = (psutil.Error, OSError, RuntimeError, SystemError)
 """What psutil may raise when asked about a process. On macOS, it passes on the errors of its system calls as they are,
 for one that may not be read or is exiting. Catch them for each process, so that one does not hide the others."""
+_TOOL_TIMEOUT_S = 2.0
 
 
 def exists(pid: int) -> bool:
@@ -23,11 +25,26 @@ def exists(pid: int) -> bool:
     return True
 
 
-def still_runs(pid: int, created: float, tolerance_s: float) -> bool | None:
-    """Return whether the process that was ``created`` then still runs; None if one with its pid can't be read."""
+def identity_of(pid: int) -> str:
+    """Return what tells a process from a later one with its pid; empty if it can't be read. Unlike `started_at`, this
+    does not move when the wall clock is set."""
+    try:
+        return _identity(psutil.Process(pid))
+    except PROCESS_ERRORS:
+        return ""
+
+
+def _identity(process: psutil.Process) -> str:
+    """psutil hashes the pid and the start time as the kernel has recorded it. Numbers hash alike in every process."""
+    process.create_time()  # raises if the start can't be read, which the hash would not show
+    return f"{abs(hash(process)):x}"
+
+
+def still_runs(pid: int, identity: str) -> bool | None:
+    """Return whether the process with this `identity_of` still runs; None if one with its pid can't be read."""
     try:
         process = psutil.Process(pid)
-        return bool(abs(process.create_time() - created) < tolerance_s and process.status() != psutil.STATUS_ZOMBIE)
+        return _identity(process) == identity and process.status() != psutil.STATUS_ZOMBIE
     except psutil.Error:
         return False
     except PROCESS_ERRORS:
@@ -42,3 +59,12 @@ def started_at(pid: int) -> float | None:
         return psutil.Process(pid).create_time()
     except PROCESS_ERRORS:
         return None
+
+
+def output_of_tool(*words: str) -> str:
+    """Return what a tool of the system prints, for what psutil does not tell; empty if it can't be run."""
+    try:
+        ended = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, timeout=_TOOL_TIMEOUT_S)
+    except (OSError, subprocess.TimeoutExpired):
+        return ""
+    return ended.stdout.decode(errors="replace")

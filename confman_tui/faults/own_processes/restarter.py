@@ -4,23 +4,36 @@ from __future__ import annotations
 
 import os
 import threading
-from contextlib import suppress
+from collections import deque
 from pathlib import Path
+from typing import NamedTuple
 
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
-from confman_tui.core.machine.processes import started_at, still_runs
+from confman_tui.core.machine.processes import exists, identity_of, still_runs
 from confman_tui.faults.local_process import accepts_connections
-from confman_tui.faults.own_processes.recording import NotStartableError, check_startable, find_twin, record_start
-from confman_tui.faults.own_processes.start_record import StartOutcome, StartRecord
+from confman_tui.faults.own_processes.recording import check_startable, find_twin, record_start
+from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome, StartRecord
 
 STARTER_MODULE = "confman_tui.faults.own_processes.starter"
 _STARTER_TIMEOUT_S = 10.0
 _WATCH_EVERY_S = 0.2
-_CREATION_TIME_TOLERANCE_S = 2.0
+
+
+class StartedProcess(NamedTuple):
+    node: str
+    pid: int
+    identity: str
+
+    def has_ended(self) -> bool:
+        return still_runs(self.pid, self.identity) is False if self.identity else not exists(self.pid)
+
+
+def _refusal_text(error: NotStartableError) -> str:
+    return f"{printable_line(str(error))}; start it again {'in its terminal' if error.has_terminal else 'yourself'}"
 
 
 def why_not_startable(pid: int) -> str:
@@ -39,6 +52,9 @@ class Restarter:
         self._clock = clock
         self._records: dict[str, StartRecord | str] = {}
         """By node: how its last killed process ran, or why that can't be repeated."""
+        self.started: dict[str, StartedProcess] = {}
+        """The latest process that was started for each node."""
+        self._unreported: deque[StartedProcess] = deque()
         self._starts: list[threading.Thread] = []
         self._closed = threading.Event()
 
@@ -47,19 +63,24 @@ class Restarter:
         try:
             self._records[node] = record_start(pid)
         except NotStartableError as error:
-            self._records[node] = str(error)
+            self._records[node] = _refusal_text(error)
+
+    def why_never(self, node: str) -> str:
+        """Return the part of `why_not` that was known before the kill, and can't change."""
+        record = self._records.get(node, "it is not known how it ran")
+        return record if isinstance(record, str) else ""
 
     def why_not(self, node: str) -> str:
         """Return a clause that says why the node can't be started now; empty if it can."""
         if accepts_connections(node):
             return "a process listens there already"
-        record = self._records.get(node, "it is not known how it ran")
-        if isinstance(record, str):
-            return printable_line(record)
+        record = self._records.get(node)
+        if not isinstance(record, StartRecord):
+            return self.why_never(node)
         try:
             check_startable(record)
         except NotStartableError as error:
-            return printable_line(str(error))
+            return _refusal_text(error)
         twin = find_twin(record)
         return "" if twin is None else f"it runs already, as pid {twin}"
 
@@ -69,10 +90,14 @@ class Restarter:
         record = self._records[node]
         assert isinstance(record, StartRecord)
         command = FaultCommand(f"{printable_line(Path(os.fsdecode(record.program)).name)}, as it ran before")
-        thread = threading.Thread(target=self._run, args=(record, command), name=f"start of {node}", daemon=True)
+        thread = threading.Thread(target=self._run, args=(node, record, command), name=f"start of {node}", daemon=True)
         self._starts.append(thread)
         thread.start()
         return command
+
+    def take_started(self) -> list[StartedProcess]:
+        """Return the processes that were started since the last call."""
+        return [self._unreported.popleft() for _ in range(len(self._unreported))]
 
     def close(self) -> None:
         """Wait until the nodes that were asked for have been started, and forget how they ran."""
@@ -81,26 +106,27 @@ class Restarter:
             thread.join(_STARTER_TIMEOUT_S)
         self._records.clear()
 
-    def _run(self, record: StartRecord, command: FaultCommand) -> None:
+    def _run(self, node: str, record: StartRecord, command: FaultCommand) -> None:
         outcome = _run_starter(record)
         if outcome.problem:
             command.problem = f"can't be run: {printable_line(outcome.problem)}"
-        elif self._ends_unseen(outcome.pid, command):
+            command.returned = self._clock()
+            return
+        process = StartedProcess(node, outcome.pid, identity_of(outcome.pid))
+        self.started[node] = process
+        self._unreported.append(process)
+        if self._ends_unseen(process, command):
             # The log is not quoted: it may hold secrets that we don't know.
             log = os.fsdecode(record.streams[2].path)
             where = "" if log == os.devnull else f"; see {printable_line(log)}"
             command.problem = f"ended before the node responded{where}"
-        else:
-            return
-        command.returned = self._clock()
+            command.returned = self._clock()
 
-    def _ends_unseen(self, pid: int, command: FaultCommand) -> bool:
+    def _ends_unseen(self, process: StartedProcess, command: FaultCommand) -> bool:
         """Wait, and return True if the process ends before polls have seen the node respond."""
-        with suppress(ProcessLookupError):
-            created = started_at(pid)
-            while created is None or still_runs(pid, created, _CREATION_TIME_TOLERANCE_S) is not False:
-                if self._closed.wait(_WATCH_EVERY_S) or command.seen is not None:
-                    return False
+        while not process.has_ended():
+            if self._closed.wait(_WATCH_EVERY_S) or command.seen is not None:
+                return False
         return True
 
 

@@ -2,7 +2,17 @@
 
 from __future__ import annotations
 
+import os
+
 import msgspec
+
+
+class NotStartableError(Exception):
+    """A process can't be started again as it ran. The text is a clause about it, such as "it writes to a pipe"."""
+
+    def __init__(self, why: str, *, has_terminal: bool = False) -> None:
+        super().__init__(why)
+        self.has_terminal = has_terminal
 
 
 class Stream(msgspec.Struct, frozen=True):
@@ -11,6 +21,9 @@ class Stream(msgspec.Struct, frozen=True):
     path: bytes
     mode: int = 0o600
     """The permissions of an output file that has to be created again."""
+
+
+NO_STREAM = Stream(os.fsencode(os.devnull))
 
 
 class StartRecord(msgspec.Struct, frozen=True):
@@ -25,12 +38,13 @@ class StartRecord(msgspec.Struct, frozen=True):
     environment: dict[bytes, bytes]
     streams: tuple[Stream, Stream, Stream]
     """Standard input, output and error."""
-    umask: int
-    ignored_signals: list[int]
-    limits: dict[int, tuple[int, int]]
+    niceness: int = 0
+    umask: int | None = None
+    """Only Linux shows this and the following."""
+    ignored_signals: list[int] = []
+    limits: dict[int, tuple[int, int]] = {}
     """(soft, hard) by resource."""
-    niceness: int
-    processors: list[int]
+    processors: list[int] = []
 
     def __repr__(self) -> str:
         return f"StartRecord({self.program!r}, …)"

@@ -9,6 +9,7 @@ import resource
 import signal
 import stat
 import subprocess
+import sys
 from contextlib import suppress
 
 from confman_tui.core.child_process.inside import STDIN, STDOUT
@@ -27,7 +28,8 @@ def _open(stream: Stream, flags: int) -> int:
 
 def _take_on_attributes(record: StartRecord) -> None:
     """Set what the node inherits from this process, as far as this user may."""
-    os.umask(record.umask)
+    if record.umask is not None:
+        os.umask(record.umask)
     signal.pthread_sigmask(signal.SIG_SETMASK, ())
     for number in signal.valid_signals() - {signal.SIGKILL, signal.SIGSTOP}:
         signal.signal(number, signal.SIG_IGN if number in record.ignored_signals else signal.SIG_DFL)
@@ -36,8 +38,9 @@ def _take_on_attributes(record: StartRecord) -> None:
             resource.setrlimit(kind, limits)
     with suppress(OSError):
         os.setpriority(os.PRIO_PROCESS, 0, record.niceness)
-    with suppress(OSError):
-        os.sched_setaffinity(0, record.processors)
+    if sys.platform == "linux":
+        with suppress(OSError):
+            os.sched_setaffinity(0, record.processors)
 
 
 def _start(record: StartRecord) -> StartOutcome:

@@ -22,7 +22,16 @@ LOGIN_TIMEOUT_S = 2.0
 """Time limit of the credentials check, because a login hangs while there is no leader."""
 
 
-class LeaderNotListedError(ClusterError):
+class SearchStoppedError(ClusterError):
+    def __init__(self) -> None:
+        super().__init__("stopped while looking for the cluster")
+
+
+class LeaderNotSeenError(ClusterError):
+    """No endpoint was seen to lead within ``--wait``."""
+
+
+class LeaderNotListedError(LeaderNotSeenError):
     """The nodes respond, but the leader's address was not given. The message may end with a command to paste."""
 
 

@@ -15,7 +15,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, Reason
+from confman_tui.core.errors import EXIT_UNAVAILABLE, Reason
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.external_nodes import ExternalNodes
@@ -24,7 +24,7 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
-from confman_tui.session.cluster_access.connect_errors import LeaderNotListedError, why_no_leader
+from confman_tui.session.cluster_access.connect_errors import LeaderNotListedError, LeaderNotSeenError, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
@@ -255,7 +255,7 @@ class ClusterConnection(MonitoredCluster):
                 if unknown := monitor.describe_unlisted_leader():
                     raise LeaderNotListedError(unknown)
                 more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
-                raise ClusterError(f"{monitor.describe_missing_leader(wait_s)}{more}")
+                raise LeaderNotSeenError(f"{monitor.describe_missing_leader(wait_s)}{more}")
             if waited > PROGRESS_EVERY_S:
                 if not announced:
                     self._emit(PhaseChanged(phase, self._clock()))
@@ -350,6 +350,8 @@ class ClusterConnection(MonitoredCluster):
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):
                 report(Finding.of_reason(EXIT_UNAVAILABLE, Reason.FAULT_NOT_UNDONE, left.warning_text))
+            for running in self.incidents.fault_tracker.left_running_findings():
+                report(running)
         if self.node_monitor is not None:
             await self.node_monitor.stop()
             if not self.node_monitor.has_finding_on_disk and (full_disk := self.node_monitor.disk_finding()):

@@ -35,6 +35,7 @@ class ParentFolder:
             git_branch=here.git_branch,
             writer_pid=here.pid,
             writer_started=here.started,
+            writer_identity=here.identity,
             **fields,
         )
         self._store = RunStore(settings.output_dir)

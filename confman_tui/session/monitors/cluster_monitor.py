@@ -24,6 +24,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
+from confman_tui.cluster.start_advice import start_advice
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.cluster.view import ViewMachine
@@ -271,6 +272,8 @@ class Monitor:
             text += f"; leader {view.unconfigured_leader} is not among --nodes"
         if all(node.state is NodeState.SILENT for node in view.nodes):
             text += "; --poll-timeout gives slow nodes more time"
+        if how_to_start := start_advice(view):
+            text += f"; {how_to_start}"
         advice = {self.facts.advice_on(node.detail) for node in view.nodes if node.state is NodeState.NOT_READY} - {""}
         return "; ".join((text, *sorted(advice)))
 
@@ -414,6 +417,10 @@ class Monitor:
         """Report the time since the last poll if it was not observed, as when this program has only just woken up."""
         self._report_unobserved(self.observation.conclude(self._clock(), suspended_s()))
         self.listener.on_conclusion()
+
+    def end_unobserved_time(self) -> None:
+        """End the open intervals without evidence, because another monitor takes over that does not know of them."""
+        self._report_unobserved(self.observation.end_lasting(self._clock()))
 
     def _observer_wait_s(self) -> dict[int, float | None]:
         pid = self.observer.pid

@@ -21,8 +21,8 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTransition
 from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
-from confman_tui.faults.statements import FaultCommandStarted
-from confman_tui.history.finding import Finding
+from confman_tui.faults.statements import FaultCommandStarted, NodeStartedAgain
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
@@ -128,7 +128,11 @@ class FaultTracker:
 
     def on_view(self, view: ClusterView) -> None:
         self.keep_deadlines()
+        self.injector.check_paused_processes()
         self.log.observe(view)
+        if (external := self.injector.external_nodes) is not None:
+            for process in external.restarter.take_started():
+                self._emit_statement(NodeStartedAgain(nodes=(process.node,), pid=process.pid))
         self._report_fault_transitions()
         self._undo_if_leaderless(view)
         if view.at - self._fast_polling_renewed_at > _RENEW_FAST_POLLING_EVERY_S and self.faults_in_progress():
@@ -212,10 +216,24 @@ class FaultTracker:
             if cycle.needs_undo or cycle.node not in self.log.view.responding
         ]
 
+    def left_running_findings(self) -> list[Finding]:
+        """Return a note for each process that this program has started for the user, and that outlives it."""
+        external = self.injector.external_nodes
+        return [
+            Finding.of_check(
+                report.RECOVERY_CHECK_NAME,
+                FindingStatus.WARNING,
+                NodeStartedAgain(nodes=(process.node,), pid=process.pid),
+            )
+            for process in (() if external is None else external.restarter.started.values())
+            if not process.has_ended()
+        ]
+
     def _on_fault_requested(self, request: Fault) -> None:
         self._report_fault_transitions()
         if request.command is None:
-            self._on_fault_took_effect(request)
+            if not any(cycle.fault is request and cycle.is_signalled_pause for cycle in self.log.unrecovered()):
+                self._on_fault_took_effect(request)
             return
         name = self.injector.short_name(request.node)
         running = FaultCommandStarted(
@@ -231,7 +249,7 @@ class FaultTracker:
 
     def _announce(self, fault: Fault) -> None:
         self._monitor.recorder.record_fault(fault)
-        self._emit(FaultCaused(fault))
+        self._emit(FaultCaused(fault, self.injector.why_no_restart_by_key(fault)))
 
     def _start_recovery_timer(self, fault: Fault) -> None:
         self._recovery_timer.on_fault(fault)

@@ -10,10 +10,11 @@ from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.injected_fault import BY_USER
-from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, Reason, UsageError
+from confman_tui.core.errors import EXIT_USAGE, ConfmanTuiError, Reason, UsageError
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.history.finding import Finding
+from confman_tui.session.cluster_access.connect_errors import SearchStoppedError
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -66,6 +67,8 @@ class ActivityRunner:
 
     def __init__(self, session: Session, first: Activity) -> None:
         self.crash: BaseException | None = None
+        self.connect_error: ConfmanTuiError | None = None
+        """Why the session is offline; None while it connects, and once it has."""
         self._session = session
         self._task: asyncio.Task[object] | None = None
         self._queued = _RequestedScenarios()
@@ -95,6 +98,7 @@ class ActivityRunner:
             self._session.notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
         self._latest_activity = activity
+        self.connect_error = None
         self._task = asyncio.create_task(activity.coroutine_function(self._session), name=activity.name)
         self._task.add_done_callback(self._on_activity_done)
 
@@ -213,11 +217,12 @@ class ActivityRunner:
     def _report_error(self, error: BaseException) -> None:
         session = self._session
         if isinstance(error, StoppedError):
-            error = ClusterError("stopped while looking for the cluster")
+            error = SearchStoppedError()
         if isinstance(error, UnconfirmedVolumeError):
             session.emit(ConfirmationNeeded(error.volume, session.clock()))
         elif isinstance(error, ConfmanTuiError):
             if not session.is_open:
+                self.connect_error = error
                 session.report_phase(Phase.OFFLINE, session.error_text(error))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.faults.confirmation import confirmation_required_error, schedule_commands
+from confman_tui.faults.confirmation import check_possible_targets, confirmation_required_error, schedule_commands
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import why_never_safe
@@ -69,6 +70,8 @@ async def preflight(
         warnings[_check_connections(session, plan, faults)] = None
     if any(schedules) and cluster.incidents.injector.fault_methods.injects_by_command and not settings.yes:
         raise _unconfirmed_commands_error(session, schedules)
+    for warning in await _check_signals(cluster.incidents.injector, schedules):
+        warnings[warning] = None
     warnings[_shared_restart_warning(cluster.incidents.injector, schedules)] = None
     if not settings.read_only:
         writing = [plan for plan in plans if not plan.workload.read_only]
@@ -144,14 +147,35 @@ def _shared_restart_warning(injector: FaultInjector, schedules: Sequence[Schedul
     return SHARED_RESTART_WARNING if ends_a_process and injector.fault_methods.is_shared(FaultKind.RESTART) else ""
 
 
+def _possible_targets(injector: FaultInjector, step: FaultStep) -> list[str]:
+    """Return the node that the step names, or else all voters: any of them may have the step's role by then."""
+    membership = injector.log.view.membership
+    if step.node_number is not None:
+        return [membership.endpoints[step.node_number - 1]]
+    return [url for url in membership.endpoints if membership.votes([url])]
+
+
+async def _check_signals(injector: FaultInjector, schedules: Sequence[Schedule]) -> list[str]:
+    """Return what the schedules' signals may reach besides their nodes. Raises UsageError for a refusal."""
+    steps = {(step.kind, step.node_number): step for schedule in schedules for step in schedule}
+    warnings = []
+    for step in steps.values():
+        if step.kind is not None and injector.is_guarded(step.kind):
+            nodes = _possible_targets(injector, step)
+            try:
+                warnings += await asyncio.to_thread(check_possible_targets, injector, step.kind, nodes)
+            except FaultRefusedError as error:
+                raise UsageError(f"--faults: '{step}': {error}") from None
+    return warnings
+
+
 def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
     """Raise UsageError now for steps that would certainly be skipped during the run."""
     membership = injector.log.view.membership
     voters = [url for url in membership.endpoints if membership.votes([url])]
     for step in schedule:
-        targets = voters if step.node_number is None else [membership.endpoints[step.node_number - 1]]
         try:
-            for node in targets if step.kind is not None else ():
+            for node in _possible_targets(injector, step) if step.kind is not None else ():
                 injector.check_commands(FaultKind(step.verb), node)
         except FaultRefusedError as error:
             raise UsageError(f"--faults: '{step}': {error}") from None

@@ -212,8 +212,13 @@ class RunSaver:
     # -- a watch
 
     def begin_watch(self, settings: Settings) -> None:
-        """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events."""
+        """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events. A watch
+        that has one already only gets its present cluster."""
         at = self._session.clock()
+        if self._watch_folder is not None:
+            present = manifest_for("watch", WATCH, at, settings, self._session.cluster, collect_environment())
+            self._update_manifest(self._watch_folder, cluster=present.cluster)
+            return
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
         self._watch_folder = self._new_folder("watch", WATCH, settings, more, self._report_error)
         self._series_recording = self._start_recording(self._watch_folder, sparse=True)
@@ -322,6 +327,7 @@ def manifest_for(
         git_branch=environment.git_branch,
         writer_pid=environment.pid,
         writer_started=environment.started,
+        writer_identity=environment.identity,
     )
     return msgspec.structs.replace(common, **overrides)
 

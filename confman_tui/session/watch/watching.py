@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.core.errors import EXIT_NO_CLUSTER, Reason, UsageError
+from confman_tui.cluster.states import NodeState
+from confman_tui.core.errors import EXIT_NO_CLUSTER, ClusterError, Reason, UsageError
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
@@ -23,6 +25,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
@@ -30,6 +33,8 @@ from confman_tui.session.watch.metrics_endpoint import MetricsEndpoint
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.session.watch.watch_findings import watch_findings
 from confman_tui.settings import Settings
+
+_IDENTIFY_EVERY_S = 2.0
 
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> Session:
@@ -65,6 +70,25 @@ class WatchSession(Session):
             self.notice(f"metrics for Prometheus at {self._prometheus_endpoint.url}")
         self.saver.begin_watch(self.settings)
         self._unlisted_task = asyncio.create_task(self._unlisted_members.check_forever(self.cluster))
+
+    async def wait_for_other_system(self) -> None:
+        """Return only if the system was assumed while no node responded, and the nodes come up as another one."""
+        monitor = self.cluster.monitor
+        is_assumed = self.cluster.found.assumed
+        while is_assumed and not monitor.view_machine.has_status:
+            await asyncio.sleep(_IDENTIFY_EVERY_S)
+            if any(node.state is NodeState.NOT_CONFMAN for node in monitor.view.nodes):
+                with suppress(ClusterError, UsageError):
+                    if not (await find_cluster(self.settings)).assumed:
+                        return
+        await asyncio.Event().wait()
+
+    def prepare_to_reopen(self) -> None:
+        """Let the same watch go on with the next connection."""
+        self.conclude()
+        if self._unlisted_task is not None:
+            self._unlisted_task.cancel()
+        self.is_open = False
 
     def require_writable(self) -> None:
         raise UsageError(READ_ONLY_TEXT)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.machine.processes import started_at
+from confman_tui.core.machine.processes import identity_of, started_at
 from confman_tui.results.manifest import Machine
 from confman_tui.storage.files.environment import machine, software_versions
 
@@ -29,6 +29,7 @@ class RunEnvironment:
     pid: int
     started: float | None
     """When this process was started, in epoch seconds; None if the operating system does not report it."""
+    identity: str = ""
 
     def with_current_commit(self) -> RunEnvironment:
         commit, branch = commit_of(Path())
@@ -44,6 +45,7 @@ def collect_environment() -> RunEnvironment:
         git_branch=branch,
         pid=os.getpid(),
         started=started_at(os.getpid()),
+        identity=identity_of(os.getpid()),
     )
 
 

@@ -14,7 +14,7 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.errors import EXIT_OK, UsageError
-from confman_tui.core.machine.processes import started_at
+from confman_tui.core.machine.processes import identity_of, started_at
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
@@ -375,5 +375,7 @@ def is_in_progress(run: Manifest) -> bool:
         started = started_at(run.writer_pid)
     except ProcessLookupError:
         return False
+    if run.writer_identity and run.writer_identity == identity_of(run.writer_pid):
+        return True
     # the pid may have been reused by another process
     return started is None or run.writer_started is None or abs(started - run.writer_started) < 1.0

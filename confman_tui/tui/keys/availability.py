@@ -250,7 +250,8 @@ def why_drill_unavailable(state: UiState) -> str | None:
     for node in state.view.present if state.view is not None else ():
         if node.state in NO_RESPONSE_STATES or (node.node in faulty and node.state not in HEALTHY_STATES):
             ours = node.node in faulty or (config is not None and config.demo and node.state is NodeState.REFUSED)
-            way = f"; {shown_key('revive', state.keymap)} brings it back" if ours else ""
+            can_undo = ours and not state.why_no_restart.get(node.node)
+            way = f"; {shown_key('revive', state.keymap)} brings it back" if can_undo else ""
             return f"A drill needs every node: {name_of(node.node, state.names)} is {STATE_TEXT[node.state]}{way}."
     return None
 
@@ -278,9 +279,7 @@ def _why_fault_action_unavailable(action: str, state: UiState, selected_node: st
         return FAULTS_NOT_ALLOWED_TEXT
     if action == "revive":
         any_node_down = any(node.state is NodeState.REFUSED for node in state.view.nodes)
-        if state.nodes_with_fault(*ALL_FAULTS) or (state.config.demo and any_node_down):
-            return None
-        return "No node is down, paused or isolated by us."
+        return None if state.config.demo and any_node_down else _why_nothing_to_undo(state)
     if state.phase is Phase.DRILL:
         return f"The drill causes the faults; {shown_key('stop', state.keymap)} stops it."
     if action == "power_cut":
@@ -292,6 +291,15 @@ def _why_fault_action_unavailable(action: str, state: UiState, selected_node: st
     if action == "pause" and state.nodes_with_fault(FaultKind.PAUSE):
         return None
     return _why_no_target(action, state, state.view, selected_node)
+
+
+def _why_nothing_to_undo(state: UiState) -> str | None:
+    faulty = state.nodes_with_fault(*ALL_FAULTS)
+    if not faulty:
+        return "No node is down, paused or isolated by us."
+    if not all(state.why_no_restart.get(node) for node in faulty):
+        return None
+    return f"{name_of(faulty[0], state.names)} can't be started from here: {state.why_no_restart[faulty[0]]}."
 
 
 def _why_no_target(action: str, state: UiState, view: ClusterView, selected_node: str | None) -> str | None:

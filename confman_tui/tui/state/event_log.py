@@ -287,3 +287,10 @@ def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str 
 
 def fault_text(fault: Fault, names: Mapping[str, str]) -> str:
     return clean(incident_text.fault_text(fault, lambda node: name_of(node, names)))
+
+
+def notice_with_names(notice: NoticeGiven, names: Mapping[str, str]) -> str:
+    """Return the notice's text, with the nodes of its statement named as on their cards."""
+    if notice.statement is None or notice.calls_for or not notice.statement.nodes:
+        return notice.text
+    return statements_text([notice.statement], DashboardNames(names)) or notice.text

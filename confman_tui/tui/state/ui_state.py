@@ -129,6 +129,8 @@ class UiState:
     last_ack: float | None = None
     """The start time of the latest 50 ms interval in which a write was acknowledged."""
     last_fault_by_node: dict[str, Fault] = field(default_factory=dict)
+    why_no_restart: Mapping[str, str] = field(default_factory=dict)
+    """By node, that of its last `FaultCaused`."""
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
     node_usage: dict[str, NodeUsage] = field(default_factory=dict)

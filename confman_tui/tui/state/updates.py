@@ -213,7 +213,8 @@ def _apply_event(state: UiState, event: Event) -> None:
             _apply_configuration(state, event)
         case NoticeGiven(node=node) if node:
             state.crashed_nodes[node] = event
-        case FaultCaused(fault):
+        case FaultCaused(fault, why_no_restart):
+            state.why_no_restart = {**state.why_no_restart, fault.node: why_no_restart}
             state.last_fault_by_node[fault.node] = fault
         case ElectionMeasured(election):
             _record_election(state, election)

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from textual.content import Content
 from textual.events import Click
 
+from confman_tui.cluster.start_advice import system_to_start
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.core.text import numbers
 from confman_tui.results.formatting import node_display_name
@@ -67,8 +68,8 @@ class OfflinePanel(FrameLines):
 def _heading(frame: Frame) -> str:
     state = frame.state
     if state.phase is Phase.OFFLINE:
-        # If there is a leader, something else is wrong, usually a refused API key; the detail says what.
-        return "This cluster can't be used" if state.view is not None and state.view.leader else "No cluster connected"
+        # If there is a leader, the detail says why: a refused API key, say, or that the user has stopped the search.
+        return "This cluster is not in use" if state.view is not None and state.view.leader else "No cluster connected"
     doing = "Starting the nodes" if state.phase is Phase.STARTING else "Looking for the cluster and its leader"
     return f"{doing} · {numbers.minutes_and_seconds(frame.now - state.phase_since)}"
 
@@ -80,6 +81,8 @@ def _paragraphs(state: UiState, theme: ThemeStyles) -> Iterator[tuple[str, str]]
     if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):
         addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
         yield clean(f"Nothing listens at {addresses} (connection refused)."), theme.text
+        if system := system_to_start(view):
+            yield f"Start {system}.", theme.text
         yield hint, theme.text
         return
     if state.phase_detail:

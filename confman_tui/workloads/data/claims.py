@@ -12,6 +12,7 @@ import socket
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime
+from functools import cache
 from hashlib import blake2b
 from pathlib import Path
 from typing import Final
@@ -19,7 +20,7 @@ from typing import Final
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.core.machine.processes import started_at
+from confman_tui.core.machine.processes import identity_of, started_at
 from confman_tui.settings.tiers import owner_namespace
 from confman_tui.systems.interface import Entry
 
@@ -34,13 +35,19 @@ _SHORT_CLAIM: Final = re.compile(r"(@[0-9a-f]{5})[0-9a-f]{2}")
 _MANY_RENEWALS: Final = 10**9
 
 
+@cache
+def _init_started_at() -> float | None:
+    """Read only once, since it moves when the wall clock is set."""
+    return started_at(1)
+
+
 def _process_table() -> str:
     """Return a name that only programs share which see the same processes under the same pids."""
     try:
         boot = Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
         return f"{boot} {Path('/proc/self/ns/pid').readlink()} {os.getuid()}"
     except OSError:
-        return f"started {started_at(1)} {os.getuid()}"  # without /proc there are no pid namespaces
+        return f"started {_init_started_at()} {os.getuid()}"  # without /proc there are no pid namespaces
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +63,8 @@ class TierOwner:
     """When the program claimed the tier, in ISO 8601 with the time zone."""
     process_table: str = ""
     """Empty in the claims of 0.5.0 and earlier, which are not renewed and so never expire."""
+    identity: str = ""
+    """Shows that it is the same process although the wall clock was set. Empty in the claims of 0.9.0 and earlier."""
 
     @classmethod
     def this_program(cls) -> TierOwner:
@@ -64,7 +73,8 @@ class TierOwner:
         except (OSError, KeyError, ImportError):
             user = str(os.getuid())
         since = datetime.now().astimezone().isoformat(timespec="seconds")
-        return cls(user, socket.gethostname(), os.getpid(), started_at(os.getpid()) or 0.0, since, _process_table())
+        pid = os.getpid()
+        return cls(user, socket.gethostname(), pid, started_at(pid) or 0.0, since, _process_table(), identity_of(pid))
 
     @classmethod
     def parse(cls, text: str) -> TierOwner | None:
@@ -73,11 +83,17 @@ class TierOwner:
         try:
             item = json.loads(text)
             owner = cls(
-                item["user"], item["host"], item["pid"], item["started"], item["since"], item.get("process_table", "")
+                item["user"],
+                item["host"],
+                item["pid"],
+                item["started"],
+                item["since"],
+                item.get("process_table", ""),
+                item.get("identity", ""),
             )
         except (ValueError, KeyError, TypeError, RecursionError):
             return None
-        texts = (owner.user, owner.host, owner.since, owner.process_table)
+        texts = (owner.user, owner.host, owner.since, owner.process_table, owner.identity)
         numbers = type(owner.pid) is int and type(owner.started) in (int, float)
         if not numbers or not all(isinstance(one, str) for one in texts):
             return None
@@ -128,6 +144,8 @@ class TierOwner:
             return True
         if not started or not self.started:
             return False  # the system doesn't say
+        if self.identity and self.identity == identity_of(self.pid):
+            return False
         return abs(started - self.started) > _START_TIME_TOLERANCE_S
 
     def is_newer_than(self, other: TierOwner) -> bool:

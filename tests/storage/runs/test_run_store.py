@@ -12,6 +12,7 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.machine.processes import identity_of
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER, RunFolder
@@ -136,6 +137,12 @@ def test_a_run_that_is_under_way_stays(tmp_path):
     with pytest.raises(UsageError, match="is in progress"):
         store.remove([another.id, running.id])
     assert len(store.runs()) == 2, "nothing is removed then"
+
+
+def test_a_run_is_still_under_way_after_the_clock_was_set(tmp_path):
+    pid = os.getpid()
+    kept(tmp_path, complete=False, ended=None, writer_pid=pid, writer_started=1.0, writer_identity=identity_of(pid))
+    assert not RunStore(tmp_path).prunable(0)
 
 
 # -- damage

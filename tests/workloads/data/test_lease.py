@@ -249,8 +249,8 @@ def test_an_owner_is_known_by_its_process_and_not_by_its_pid_alone():
     assert me.is_this_program
     assert not me.has_exited
     assert TierOwner.parse(json.dumps(asdict(me))) == me
-    assert replace(me, started=me.started - 1000).has_exited
-    assert not replace(me, started=me.started - 1000).is_this_program
+    assert replace(me, identity="another", started=me.started - 1000).has_exited
+    assert not replace(me, identity="", started=me.started - 1000).is_this_program
     free = next(pid for pid in range(2**22 - 1, 0, -1) if not psutil.pid_exists(pid))
     assert replace(me, pid=free).has_exited
     assert replace(me, pid=-1).has_exited
