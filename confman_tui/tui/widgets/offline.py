@@ -8,7 +8,7 @@ from textual.content import Content
 from textual.events import Click
 
 from confman_tui.cluster.start_advice import system_to_start
-from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState
 from confman_tui.core.text import numbers
 from confman_tui.results.formatting import node_display_name
 from confman_tui.session.events import Phase
@@ -74,16 +74,19 @@ def _heading(frame: Frame) -> str:
     return f"{doing} · {numbers.minutes_and_seconds(frame.now - state.phase_since)}"
 
 
+def _nothing_listens_texts(view: ClusterView) -> Iterator[str]:
+    addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
+    yield clean(f"Nothing listens at {addresses} (connection refused).")
+    if system := system_to_start(view):
+        yield f"Start {system}."
+
+
 def _paragraphs(state: UiState, theme: ThemeStyles) -> Iterator[tuple[str, str]]:
     """Yield (text, style) of what is known about the nodes, the most important first."""
     view = state.view
     hint = _HINT_WITH_FORM if state.can_change_endpoints else _HINT
     if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):
-        addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
-        yield clean(f"Nothing listens at {addresses} (connection refused)."), theme.text
-        if system := system_to_start(view):
-            yield f"Start {system}.", theme.text
-        yield hint, theme.text
+        yield from ((text, theme.text) for text in (*_nothing_listens_texts(view), hint))
         return
     if state.phase_detail:
         yield clean(state.phase_detail), theme.text
