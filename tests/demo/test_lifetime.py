@@ -114,10 +114,11 @@ def test_foreground_says_how_to_use_it_and_ends_in_order(tmp_path, number):
     assert list(tmp_path.iterdir()) == []
 
 
-def test_nodes_are_in_sessions_of_their_own_and_carry_no_key():
+def test_nodes_are_in_process_groups_of_their_own_and_carry_no_key():
     with DemoCluster(nodes=2, ports="auto") as cluster:
         for pid in cluster.pids.values():
-            assert os.getsid(pid) == pid
+            assert os.getpgid(pid) == pid
+            assert os.getsid(pid) == (pid if sys.platform == "linux" else os.getsid(0))
             assert "confman_dev" not in " ".join(psutil.Process(pid).cmdline())
 
 

@@ -118,7 +118,10 @@ class VaultCluster:
             named = {self.call(server, "GET", "sys/leader")["leader_address"] for server in servers}
             return next((server for server in servers if named == {server.url}), None)
 
-        return wait_for(agreed, "all servers naming one leader")
+        def with_logs() -> str:
+            return "\n\n".join(["all servers naming one leader", *(each.log.read_text()[-1500:] for each in servers)])
+
+        return wait_for(agreed, with_logs)
 
     def wait_ready(self) -> None:
         def all_vote() -> bool:
