@@ -19,6 +19,7 @@ from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
 
+REPAINT = "\x0c"
 AS_MACOS = str(Path(__file__).parent.parent / "support" / "as_macos")
 
 
@@ -46,6 +47,7 @@ def test_a_suite_a_kill_a_restart_the_election_and_a_comparison(tmp_path):
     def run_suite(runs):
         program.press("a")
         wait_for(lambda: len(list(tmp_path.glob("results/runs/*/*summary.json"))) >= runs, program.said)
+        press(REPAINT, then="idle")  # the last run is saved before the dashboard knows that it has ended
 
     with etcd_members(steady=True) as cluster, ExitStack() as stack:
         flags = ["--nodes", ",".join(cluster.urls), "--duration", "1s", "--poll-timeout", "2s"]

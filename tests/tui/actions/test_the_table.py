@@ -147,7 +147,7 @@ async def test_compare_says_why_it_cannot(folder, runs):
             await board.drawn()
             board.app.clear_notifications()
             await board.press(*keys, "enter", "C")
-            await until(board.toasts)
+            await until(lambda: set(board.toasts()) - {"Comparing…"})
             await board.press("escape")
             return board.toasts()[-1]
 
