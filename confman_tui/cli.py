@@ -15,6 +15,7 @@ from confman_tui.core.machine.local_limits import check_can_start_threads, exit_
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.secret import hide_in_message, remember
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
+from confman_tui.core.supervision import take_unexpected
 from confman_tui.core.text.secret_forms import secrets_in_command
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.command_line import ParsedCommandLine, parse
@@ -53,6 +54,16 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run the program and return its exit code; invalid input gets a one-line error on stderr."""
     open_missing_streams()
     ensure_home()
+    code = _run_command_line(argv)
+    # of background work that no session has supervised
+    if (unexpected := [*take_unexpected()]) and code != errors.EXIT_CRASH:
+        reason = exit_reason_of(unexpected[0])
+        print(f"confman-tui: {reason.text}", file=sys.stderr)
+        return reason.code
+    return code
+
+
+def _run_command_line(argv: Sequence[str] | None) -> int:
     output_dir = None
     try:
         parsed = _parse_command_line(sys.argv[1:] if argv is None else argv)

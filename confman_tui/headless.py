@@ -15,8 +15,8 @@ from confman_tui.checks.progress.progress_statements import ProgressAwaited
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.errors import Reason
+from confman_tui.core.event_loop import start_task
 from confman_tui.core.forced_exit import exit_now
-from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import progress_without_blocking, write_result
 from confman_tui.core.text.numbers import estimated_time
 from confman_tui.headless_status import run_status as run_status
@@ -138,17 +138,17 @@ async def run_in_session(session: Session, task: SessionTask, printer: Printer) 
 
 
 async def run_and_close(session: Session, task: SessionTask, printer: Printer) -> None:
-    """Run the task and close the session; then save the result, write its reports, and print it. An error becomes a
-    finding, and an unexpected one is raised too."""
+    """Run the task and close the session; then save the result, write its reports, and print it. Any error becomes
+    a finding."""
     began = session.clock()
     error_lines: list[str] = []
     try:
-        with progress_without_blocking():
+        with progress_without_blocking(), event_loop.supervising(session.fail):
             await _work_and_close(session, task, error_lines)
     finally:
         # a signal is the only end of a watch without --for, and cuts nothing short
         is_open_ended = session.settings.traits.streams_events and session.settings.watch_s is None
-        if session.stops.user_quit.is_set() and not is_open_ended:
+        if session.was_ended_by_user and not is_open_ended:
             session.tree.add_finding(INTERRUPTION)
         saved, report_lines = _save_and_report(session.settings, began, session.result)
         session.tree.conclude(saved)
@@ -162,7 +162,7 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
         # after the cluster's last events, which come until the session is closed
         for line in (*error_lines, *report_lines):
             printer.print_line(line)
-    if session.stops.user_quit.is_set():
+    if session.was_ended_by_user:
         session.tree.add_finding(INTERRUPTION)
 
 
@@ -177,8 +177,7 @@ async def _work_and_close(session: Session, task: SessionTask, error_lines: list
             error_lines.append(f"confman-tui: {error}")
             session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
     except Exception as error:
-        session.tree.add_finding(Finding.of_saved_reason(exit_reason_of(error, session.settings.output_dir)))
-        raise
+        session.fail(error)
     finally:
         await session.close()
 
@@ -377,12 +376,12 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
     async def work(session: Session) -> None:
         assert isinstance(session, WatchSession)
         await open_cluster(session)
-        ends: list[asyncio.Task[object]] = [asyncio.create_task(session.stops.user_quit.wait())]
+        ends: list[asyncio.Task[object]] = [start_task(session.stops.user_quit.wait())]
         if lines is not None:
-            ends.append(asyncio.create_task(lines.wait_until_closed()))
+            ends.append(start_task(lines.wait_until_closed()))
         if settings.watch_s is not None:
-            ends.append(asyncio.create_task(asyncio.sleep(settings.watch_s)))
-        other_system = asyncio.create_task(session.wait_for_other_system())
+            ends.append(start_task(asyncio.sleep(settings.watch_s)))
+        other_system = start_task(session.wait_for_other_system(), caller_handles=(Exception,))
         try:
             await asyncio.wait([*ends, other_system], return_when=asyncio.FIRST_COMPLETED)
             if other_system.done():

@@ -8,6 +8,7 @@ from functools import partial
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core import errors, event_loop, signals
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import progress_without_blocking
 from confman_tui.history.finding import Finding
 from confman_tui.session.cluster_access.demo_start import MakeDemo
@@ -32,9 +33,19 @@ async def run_status_session(session: StatusSession, printer: WarningsOnlyPrinte
         session.abandon()
         os._exit(errors.EXIT_INTERRUPTED)
 
+    unexpected_errors: list[BaseException] = []
+
+    def fail(error: BaseException) -> None:
+        unexpected_errors.append(error)
+        session.stop_requested.set()
+
     with signals.handle_exit_signals(event_loop.threadsafe(stop), leave):
-        with progress_without_blocking():
+        with progress_without_blocking(), event_loop.supervising(fail):
             await _print_and_close(session, printer)
+        if unexpected_errors:
+            reason = exit_reason_of(unexpected_errors[0])
+            printer.print_line(f"confman-tui: {reason.text}")
+            return reason.code
         return _exit_code(session, printer)
 
 

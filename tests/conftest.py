@@ -20,6 +20,7 @@ from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
 from confman_tui.core import secret
+from confman_tui.core.supervision import take_unexpected
 from tests.support.ready_cluster import ready_cluster
 from tests.support.simulation.loop import SimulatedLoop
 
@@ -122,6 +123,13 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def no_secrets_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(secret, "_known", secret._KnownSecrets())
     monkeypatch.setattr(secret, "_known_or_suspect", secret._KnownSecrets())
+
+
+@pytest.fixture(autouse=True)
+def no_error_in_background_work():
+    yield
+    if errors := [*take_unexpected()]:
+        raise AssertionError(f"background work failed: {getattr(errors[0], 'traceback', '')}") from errors[0]
 
 
 @pytest.fixture

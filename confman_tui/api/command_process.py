@@ -12,7 +12,6 @@ import queue
 import select
 import signal
 import sys
-import threading
 
 import msgspec
 
@@ -24,6 +23,7 @@ from confman_tui.core.environment import SECRET_VARIABLES, clean_environment, us
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.paths import ensure_home
 from confman_tui.core.secret import hide_in_output
+from confman_tui.core.supervision import start_thread, take_unexpected
 
 _CALLER_CHECK_MS = 500
 """How often to check that the caller is alive, since a fork of it may keep the pipe open."""
@@ -66,7 +66,7 @@ def main() -> None:
     clean_environment()
     ensure_home()
     requests: queue.SimpleQueue[CommandRequest | None] = queue.SimpleQueue()
-    threading.Thread(target=_read_requests, args=(requests, sink), daemon=True).start()
+    start_thread(_read_requests, requests, sink, name="requests")
     from confman_tui.api.command_runner import HeadlessCommands  # slow to import
 
     runner = HeadlessCommands()
@@ -87,6 +87,9 @@ def main() -> None:
             reply = CommandReply(error.exit_code, str(error))
         except Exception as error:
             reason = exit_reason_of(error)
+            reply = CommandReply(reason.code, reason.text)
+        if (unexpected := [*take_unexpected()]) and reply.exit_code != errors.EXIT_CRASH:
+            reason = exit_reason_of(unexpected[0])
             reply = CommandReply(reason.code, reason.text)
         with contextlib.suppress(OSError):
             pipes.send(sink, msgspec.Raw(hide_in_output(msgspec.json.encode(reply).decode())))

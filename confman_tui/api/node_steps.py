@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from typing import Any, TypeVar
@@ -11,6 +10,8 @@ from typing import Any, TypeVar
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, ConfmanTuiError, UsageError
+from confman_tui.core.event_loop import report_error_of_callback
+from confman_tui.core.supervision import start_thread
 from confman_tui.faults import report
 from confman_tui.faults.confirmation import check_possible_targets, confirmation_required_error
 from confman_tui.faults.control import FaultRefusedError
@@ -52,7 +53,8 @@ class NodeSteps:
     def _wait_for(self, work: Coroutine[Any, Any, _T]) -> _T:
         if self._loop is None:
             self._loop = asyncio.new_event_loop()
-            threading.Thread(target=self._loop.run_forever, name="steps", daemon=True).start()
+            self._loop.set_exception_handler(report_error_of_callback)
+            start_thread(self._loop.run_forever, name="steps")
         return asyncio.run_coroutine_threadsafe(work, self._loop).result()
 
     async def _run(self, step: Step, settings: Settings, target: str) -> str:

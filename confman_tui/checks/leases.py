@@ -4,6 +4,7 @@ and a lease counts as gone only once a response says so. Delays can therefore hi
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -11,6 +12,7 @@ from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_b
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
 from confman_tui.core.percentiles import histogram_percentiles
+from confman_tui.core.periods import Period, covered_s
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.statement import Statement
@@ -57,7 +59,10 @@ class LeaseAudit:
     """Tracks the grants, renewals and losses of a run's leases, during the run or from its saved history. A holder is a
     client that keeps one lease alive; its lease's final state is requested after the run."""
 
-    def __init__(self) -> None:
+    def __init__(self, own_gaps: Sequence[Period] = ()) -> None:
+        """A renewal that ``own_gaps`` have held up is not timed."""
+        self._own_gaps = own_gaps
+        self.renewal_count = 0
         self.expected_holder_count = self.granted_count = self.failed_renewals = self.ttl_s = 0
         self.longest_gap_s = 0.0
         """The longest time between two acknowledged renewals of one lease."""
@@ -91,8 +96,10 @@ class LeaseAudit:
         elif not renewal.revision:
             lease.denial = lease.denial or renewal
         else:
-            self.latencies[round((renewal.end - renewal.start) * (1000 * BUCKETS_PER_MS))] += 1
-            self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.last_acknowledged.end)
+            self.renewal_count += 1
+            if not covered_s(self._own_gaps, lease.last_acknowledged.end, renewal.end):
+                self.latencies[round((renewal.end - renewal.start) * (1000 * BUCKETS_PER_MS))] += 1
+                self.longest_gap_s = max(self.longest_gap_s, renewal.end - lease.last_acknowledged.end)
             self._active[renewal.key] = _Lease(renewal)
             if renewal.value == FINAL:
                 self.holders_with_final_state.add(renewal.client)
@@ -144,7 +151,7 @@ class LeasesHeld(Statement, frozen=True):
 
 
 def check_leases(history: RunHistory) -> Finding | None:
-    audit = LeaseAudit()
+    audit = LeaseAudit(history.stream_gaps)
     for operation in history.log.of_kinds(*LEASE_KINDS):
         audit.add(operation)
     if not audit.expected_holder_count:
@@ -169,7 +176,7 @@ def check_leases(history: RunHistory) -> Finding | None:
         leases=audit.expected_holder_count,
         granted=audit.granted_count,
         ttl_s=audit.ttl_s,
-        renewals=audit.latencies.total(),
+        renewals=audit.renewal_count,
         renewals_failed=audit.failed_renewals,
         renewal_p50_ms=p50_ms,
         renewal_p99_ms=p99_ms,

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import Reason
+from confman_tui.core.periods import Period
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 
@@ -22,14 +24,37 @@ class ClusterNotObserved(Statement, frozen=True):
     """Whether all of that time the polling process waited for a core."""
 
 
-def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Finding | None:
-    """Return a warning on the ended ``intervals`` of the whole cluster; None without any. ``duration_s`` is the time on
-    the program's clock in which they lie."""
+class PartNotObserved(Statement, frozen=True):
+    """Its subject is what one of our child processes measures."""
+
+    kind = "part_not_observed"
+    word = NOT_OBSERVED
+    seconds: float
+    total_s: float
+
+
+class ProcessGaps(NamedTuple):
+    """When a child process was dead or stood still."""
+
+    measured: str
+    periods: Sequence[Period]
+
+
+def unobserved_finding(
+    intervals: Sequence[Unobserved], duration_s: float, of_processes: Sequence[ProcessGaps] = ()
+) -> Finding | None:
+    """Return a warning on the ended ``intervals`` of the whole cluster, and on what other processes have missed; None
+    without any. ``duration_s`` is the time on the program's clock in which they lie."""
+    parts = [
+        PartNotObserved(subject=measured, seconds=sum(end - start for start, end in periods), total_s=duration_s)
+        for measured, periods in of_processes
+        if periods
+    ]
     if not (gaps := [interval for interval in intervals if not interval.node]):
-        return None
+        return Finding.of_check(CHECK, FindingStatus.WARNING, *parts) if parts else None
     seconds = sum(gap.seconds for gap in gaps)
     total_s = duration_s + sum(gap.asleep_s for gap in gaps)
     causes = "; ".join(dict.fromkeys(gap.cause_text for gap in gaps))
     was_starved = all(gap.stalled_by for gap in gaps)
     statement = ClusterNotObserved(seconds=seconds, total_s=max(seconds, total_s), why=causes, was_starved=was_starved)
-    return Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics={"unobserved_s": seconds})
+    return Finding.of_check(CHECK, FindingStatus.WARNING, statement, *parts, metrics={"unobserved_s": seconds})

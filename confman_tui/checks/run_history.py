@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.core.periods import Period
 from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Bar
 from confman_tui.history.log import OperationLog
@@ -29,6 +30,9 @@ class RunHistory:
     """The claims to those terms that more than one node claimed to lead."""
     checks_values: bool = False
     """Whether the log has every write to the keys that were read, so that any other value is a violation."""
+    observer_gaps: Sequence[Period] = ()
+    stream_gaps: Sequence[Period] = ()
+    """When the process of the registers, and that of the watches and leases, was dead or stood still."""
 
 
 def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:

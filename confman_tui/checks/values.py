@@ -18,6 +18,7 @@ from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import NO_VALUE, READ_BACK, Kind, Operation
 from confman_tui.history.statement import Statement
+from confman_tui.workloads.registers import writer_of
 
 CHECK = "values"
 _MAX_READS_IN_EVIDENCE = 5
@@ -56,11 +57,12 @@ def _unexplained_load_reads(log: OperationLog) -> Iterator[Operation]:
 
 def _unexplained_register_reads(log: OperationLog) -> Iterator[Operation]:
     writes = list(log.of_kinds(Kind.REGISTER_WRITE))
-    key_by_value = {write.value: write.key for write in writes if not write.never_applied}
-    # if the writer's process ended, its last write was never reported
-    unreported = max((write.value for write in writes), default=0) + 1
+    written = {(write.key, write.value) for write in writes if not write.never_applied}
+    # If a writer's process ended, its last write was never reported. Its successor counts anew, on other keys.
+    last_values = {writer_of(write.key): write.value for write in writes}
     for read in log.of_kinds(Kind.REGISTER_READ):
-        if read.ok and read.value not in (NO_VALUE, unreported) and key_by_value.get(read.value) != read.key:
+        unreported = last_values.get(writer_of(read.key), 0) + 1
+        if read.ok and read.value not in (NO_VALUE, unreported) and (read.key, read.value) not in written:
             yield read
 
 

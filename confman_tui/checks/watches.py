@@ -5,12 +5,14 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
 from confman_tui.core.percentiles import histogram_percentiles
+from confman_tui.core.periods import Period, covered_s
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.statement import Statement
@@ -24,7 +26,9 @@ _VIOLATIONS = ("missing", "duplicated", "out_of_order", "wrong")
 class WatchTimes:
     """Measures watch event latencies and the gaps between events, during a run or from its saved history."""
 
-    def __init__(self) -> None:
+    def __init__(self, own_gaps: Sequence[Period] = ()) -> None:
+        """A latency or silence that overlaps ``own_gaps`` is not the cluster's, and is left out."""
+        self._own_gaps = own_gaps
         self.latencies: defaultdict[str, Counter[int]] = defaultdict(Counter)
         """Histograms in units of 10 µs: by member, and of all events under the empty name."""
         self.longest_silence = Bar("", 0.0, 0.0, "no events")
@@ -44,6 +48,8 @@ class WatchTimes:
             return None
         self._update_longest_silence(self._last_event_by_watcher.get(operation.client, operation), operation.end)
         self._last_event_by_watcher[operation.client] = operation
+        if self._own_gaps and covered_s(self._own_gaps, operation.start, operation.end):
+            return None
         latency = operation.end - operation.start
         bucket = round(latency * (1000 * BUCKETS_PER_MS))
         self.latencies[""][bucket] += 1
@@ -60,7 +66,8 @@ class WatchTimes:
         return self.longest_silence.end - self.longest_silence.start
 
     def _update_longest_silence(self, last: Operation, until: float) -> None:
-        if until - last.end > self.longest_silence.end - self.longest_silence.start:
+        is_longer = until - last.end > self.longest_silence.end - self.longest_silence.start
+        if is_longer and not covered_s(self._own_gaps, last.end, until):
             self.longest_silence = Bar(last.node, last.end, until, "no events")
 
 
@@ -199,7 +206,7 @@ class EventsDelivered(Statement, frozen=True):
 
 def check_watches(history: RunHistory) -> Finding | None:
     delivery = _DeliveryAudit(history)
-    times = WatchTimes()
+    times = WatchTimes(history.stream_gaps)
     if not delivery.watchers:
         return None
     for operation in history.log.of_kinds(*WATCH_KINDS):

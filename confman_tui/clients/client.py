@@ -30,6 +30,7 @@ from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import NodeResponse, unknown_system_error
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
+from confman_tui.core.supervision import report_if_bug
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import (
     SHARED_NAMESPACES,
@@ -319,6 +320,7 @@ class ClusterClient(BaseClient):
             certain = None if local_limit_of(error) is LocalLimit.MEMORY else _OUTCOME_WITHOUT_RESPONSE.get(kind)
             return WriteAttempt(WriteOutcome.UNKNOWN if certain is None else certain, detail, node, None)
         except Exception as error:
+            report_if_bug(error)
             return WriteAttempt(WriteOutcome.UNKNOWN, printable_line(str(error)) or type(error).__name__, node, None)
         if response.outcome.meaning is Meaning.DONE:
             done = is_done(response.body)

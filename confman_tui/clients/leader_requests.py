@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.event_loop import sleep_or_until_set, start_task
 
 T = TypeVar("T")
 _P = ParamSpec("_P")
@@ -92,7 +92,7 @@ class LeaderRequests:
 
     async def _run_while_leader(self, action: Awaitable[T], leader: str) -> T:
         """Run the action, but abandon it after a stop or a leader change: a paused leader never responds."""
-        task = asyncio.ensure_future(action)
+        task = _start_awaited(action)
         try:
             while not (await asyncio.wait({task}, timeout=_LEADER_CHECK_INTERVAL_S))[0]:
                 self._raise_if_stopped(_IN_FLIGHT_REQUEST_GRACE_S)
@@ -140,8 +140,8 @@ class LeaderRequests:
                 stopped = True
             admitted.release()
 
-        tasks = [asyncio.create_task(worker()) for _ in range(concurrency)]
-        hurry = asyncio.create_task(self._cancel_after_stop(tasks))
+        tasks = [_start_awaited(worker()) for _ in range(concurrency)]
+        hurry = start_task(self._cancel_after_stop(tasks))
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
         finally:
@@ -155,7 +155,7 @@ class LeaderRequests:
         if stopped or any(isinstance(result, asyncio.CancelledError) for result in results):
             raise StoppedError
 
-    async def _cancel_after_stop(self, tasks: Iterable[asyncio.Task[None]]) -> None:
+    async def _cancel_after_stop(self, tasks: Iterable[asyncio.Future[None]]) -> None:
         if self._stop is not None:
             await self._stop.wait()
             await asyncio.sleep(self._continue_after_stop_s + _IN_FLIGHT_REQUEST_GRACE_S)
@@ -163,12 +163,19 @@ class LeaderRequests:
                 task.cancel()
 
 
+def _start_awaited(work: Awaitable[T]) -> asyncio.Future[T]:
+    """Start work whose result or exception the caller passes on, unless it gives the work up."""
+    future = asyncio.ensure_future(
+        work
+    )  # A cancelled `asyncio.gather` ends with an exception, which asyncio would print unless it is retrieved.
+    future.add_done_callback(lambda future: future.cancelled() or future.exception())
+    return future
+
+
 async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = STOP_GRACE_S) -> T:
     """Await ``work``; if it still runs ``grace_s`` seconds after ``stop`` is set, cancel it and raise StoppedError."""
-    task = asyncio.ensure_future(work)
-    # A cancelled `asyncio.gather` ends with an exception, which asyncio would print unless it is retrieved.
-    task.add_done_callback(lambda task: task.cancelled() or task.exception())
-    stopped = asyncio.ensure_future(stop.wait())
+    task = _start_awaited(work)
+    stopped: asyncio.Future[Any] = start_task(stop.wait())
     try:
         await asyncio.wait({task, stopped}, return_when=asyncio.FIRST_COMPLETED)
         if not task.done():

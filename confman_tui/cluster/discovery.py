@@ -12,8 +12,8 @@ from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import NoLeaderError
 from confman_tui.cluster.membership import Membership, RaftMember
-from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
+from confman_tui.core.event_loop import cancel_and_wait, start_task, successes_of
 from confman_tui.systems.interface import Status
 from confman_tui.systems.members import ListsMembers, MemberList
 from confman_tui.systems.signs import signs_of
@@ -128,12 +128,12 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
 
 async def _status_unless_leaderless(client: ClusterClient, endpoint: str) -> Status | None:
     """Request the status; None if that needs a login, and the member has no leader. It then hangs on a new token."""
-    request = asyncio.create_task(client.status(endpoint))
+    request = start_task(client.status(endpoint), caller_handles=(ConfmanTuiError,))
     check = None
     try:
         await asyncio.wait([request], timeout=_LEADER_CHECK_AFTER_S)
         if not request.done() and client.account is not None:
-            check = asyncio.create_task(_lacks_leader(client, endpoint))
+            check = start_task(_lacks_leader(client, endpoint))
             await asyncio.wait([request, check], return_when=asyncio.FIRST_COMPLETED)
             if not request.done() and check.result():
                 return None
@@ -184,8 +184,7 @@ async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
 
 async def _probe(client: ClusterClient, endpoint: str) -> list[Status]:
     """Request the status several times at once, and so over several connections."""
-    found = await asyncio.gather(*(client.status(endpoint) for _ in range(BALANCER_PROBES)), return_exceptions=True)
-    return [status for status in found if isinstance(status, Status)]
+    return await successes_of(client.status(endpoint) for _ in range(BALANCER_PROBES))
 
 
 def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:

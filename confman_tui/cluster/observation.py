@@ -13,7 +13,7 @@ from math import inf
 from confman_tui.cluster.missed_terms import MissedTerms
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
-from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
+from confman_tui.cluster.unobserved import Blindness, FailedProcess, Unobserved, UnobservedTime
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 
@@ -47,6 +47,9 @@ class Observation:
         """For each failing node, when its first and its latest failed poll were sent."""
         self._outdated_nodes: set[str] = set()
         self._lasting: dict[str, Unobserved] = {}
+        self._has_observer_ended = False
+        self._relay_ran_at: float | None = None
+        self._is_relay_stopped = False
 
     @property
     def is_in_doubt(self) -> bool:
@@ -64,6 +67,7 @@ class Observation:
         # The response to a poll may have waited while this program did not run.
         waited = poll.kind is PollKind.ANSWER and poll.answered - poll.sent > self._timeout_s * poll.requests + 1.0
         found = [*self._unpolled_until(poll.answered if waited else poll.sent), *self._slept(view.at, suspended_s)]
+        self._has_observer_ended = False
         self._polled_until = max(self._polled_until or -inf, poll.answered + poll.pause_s)
         self._outdated_nodes.update(node.node for node in view.nodes if found and node.state not in REFUSAL_STATES)
         self._outdated_nodes.discard(poll.node)
@@ -77,24 +81,50 @@ class Observation:
             self.missed_terms.record_poll(poll, view)
         return found
 
+    def record_observer_end(self) -> None:
+        """Count the time until the next poll, however short it is: the last reports of that process are lost."""
+        self._has_observer_ended = True
+
+    def record_relay(self, now: float, *, is_stopped: bool) -> list[Unobserved]:
+        """Return the time for which the relay was suspended, once it runs again."""
+        found = [] if is_stopped else self._relay_stop_until(now)
+        self._is_relay_stopped = is_stopped
+        if not is_stopped:
+            self._relay_ran_at = now
+        return found
+
+    def _relay_stop_until(self, now: float) -> list[Unobserved]:
+        if not self._is_relay_stopped or self._relay_ran_at is None:
+            return []
+        interval = Unobserved(self._relay_ran_at, now, Blindness.NOT_POLLED, failed_process=FailedProcess.RELAY)
+        self._relay_ran_at = now
+        self.unobserved.add(interval)
+        return [interval]
+
     def conclude(self, now: float, suspended_s: float = 0.0) -> list[Unobserved]:
         """Return the time since the last poll, if that is too long. Call before a result is drawn."""
         found = [*self._unpolled_until(now, self._timeout_s), *self._slept(now, suspended_s)]
         for interval in found:
             self.unobserved.add(interval)
             self.missed_terms.record_unobserved(interval)
-        return found
+        return found + self._relay_stop_until(now)
 
     def end_lasting(self, now: float) -> list[Unobserved]:
         return [interval for node in tuple(self._lasting) for interval in self._end(node, now)]
 
     def _unpolled_until(self, at: float, in_flight_s: float = 0.0) -> Iterator[Unobserved]:
         since = self._polled_until
-        if since is not None and at - since > self._poll_s + in_flight_s + MIN_UNOBSERVED_S:
-            self._polled_until = at
-            if "" not in self._lasting:
-                self._missed_since = None
-                yield Unobserved(since, at, Blindness.NOT_POLLED, stalled_by=self._explain_stall(at - since))
+        tolerated_s = 0.0 if self._has_observer_ended else self._poll_s + in_flight_s + MIN_UNOBSERVED_S
+        if since is None or at - since <= tolerated_s:
+            return
+        self._polled_until = at
+        if "" in self._lasting:
+            return
+        self._missed_since = None
+        if self._has_observer_ended:
+            yield Unobserved(since, at, Blindness.NOT_POLLED, failed_process=FailedProcess.OBSERVER)
+        else:
+            yield Unobserved(since, at, Blindness.NOT_POLLED, stalled_by=self._explain_stall(at - since))
 
     def _slept(self, at: float, suspended_s: float) -> Iterator[Unobserved]:
         before, self._suspended_s = self._suspended_s, suspended_s

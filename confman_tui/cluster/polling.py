@@ -31,8 +31,9 @@ from confman_tui.clients.tls import plain_context
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.silence import DEFAULT_POLL_S, DEFAULT_POLL_TIMEOUT_S, LATE_POLL_S
+from confman_tui.core.supervision import report_if_bug, reporting_unexpected
 from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import (
@@ -216,6 +217,7 @@ class _NodePoller:
                     if self.token is not None and poll.kind is PollKind.DENIED and not error.foreign:
                         renewal = await self.token.renew(self._system.outcome(http_status, body).meaning, self._send)
         except Exception as error:
+            report_if_bug(error)
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
             is_rejected = isinstance(error, _BadResponseError)
             kind, detail = (PollKind.NOT_CONFMAN, str(error)) if is_rejected else classify(error)
@@ -300,7 +302,7 @@ class Poller:
         for index, node in enumerate(self._nodes):
             if node not in self._interval_changed:
                 self._interval_changed[node] = asyncio.Event()
-                self._tasks.append(asyncio.create_task(self._poll_forever(node, index), name=f"poll {node}"))
+                self._tasks.append(start_task(self._poll_forever(node, index), name=f"poll {node}"))
 
     def status_request(self, node: str) -> httpx.Request:
         """Return the first request of a node's polls, with the credentials that the node has asked for."""
@@ -335,13 +337,8 @@ class Poller:
             self._terms[poll.node] = poll.term
             for node in self._pollers.keys() - {poll.node}:
                 self._pollers[node].reset_status_parser()
-        try:
+        with reporting_unexpected():  # the cleanup still needs the polls
             self._on_poll(poll)
-        except Exception as error:
-            # A defect of the callback must be reported, but polling must go on.
-            asyncio.get_running_loop().call_exception_handler(
-                {"message": f"what listens to the polls of {poll.node} failed", "exception": error}
-            )
 
     async def _poll_forever(self, node: str, node_index: int) -> None:
         loop = asyncio.get_running_loop()

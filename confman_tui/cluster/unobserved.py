@@ -4,13 +4,14 @@ health: durations leave them out, and a verdict that has any is no plain pass. N
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import inf
 
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.machine.core_wait import stall_text
+from confman_tui.core.periods import Period
 
 _MAX_INTERVALS = 5_000
 
@@ -32,6 +33,21 @@ class Blindness(StrEnum):
         }[self]
 
 
+class FailedProcess(StrEnum):
+    """Which of our child processes is known to have caused a time of `Blindness.NOT_POLLED`."""
+
+    NONE = ""
+    OBSERVER = "observer"
+    RELAY = "relay"
+    """The polls go on, but show only what we have done to the cluster."""
+
+
+_FAILED_PROCESS_TEXTS = {
+    FailedProcess.OBSERVER: "the polling process had ended",
+    FailedProcess.RELAY: "our relay between the nodes was suspended",
+}
+
+
 @dataclass(frozen=True, slots=True)
 class Unobserved:
     """An interval without evidence, on the program's clock."""
@@ -46,17 +62,25 @@ class Unobserved:
     """How long the machine slept. The program's clock stands still meanwhile, so this adds to end minus start."""
     stalled_by: Bottleneck = Bottleneck.NOT_RECORDED
     """Set if no poll was made because the polling process waited for a core."""
+    failed_process: FailedProcess = FailedProcess.NONE
 
     @property
     def cause_text(self) -> str:
         if self.asleep_s:
             return "this machine slept"
+        if self.failed_process:
+            return _FAILED_PROCESS_TEXTS[self.failed_process]
         return stall_text(self.stalled_by) if self.stalled_by else self.cause.text
 
     @property
     def seconds(self) -> float:
         """The length; 0 while it lasts."""
         return (self.start if self.end is None else self.end) - self.start + self.asleep_s
+
+
+def own_stalls_among(intervals: Iterable[Unobserved]) -> list[Period]:
+    """Return the time that this program itself has lost."""
+    return [(gap.start, gap.end) for gap in intervals if gap.cause is Blindness.NOT_POLLED and gap.end is not None]
 
 
 class UnobservedTime:
@@ -76,7 +100,7 @@ class UnobservedTime:
         if interval.end is None:
             self._lasting[interval.node] = interval
             return
-        if not interval.asleep_s:
+        if interval.cause is not Blindness.NOT_POLLED:
             self._lasting.pop(interval.node, None)
         self._ended.append(interval)
 

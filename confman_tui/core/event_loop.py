@@ -1,14 +1,22 @@
-"""Runs asyncio on uvloop where available, and connects an event loop with other threads."""
+"""Runs asyncio on uvloop where available, starts supervised tasks, and connects an event loop with other threads."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import os
-import threading
-from collections.abc import Callable, Coroutine, Iterable
+from collections.abc import Callable, Coroutine, Iterable, Iterator
 from concurrent.futures import Future
 from typing import Any, TypeVar, TypeVarTuple
+
+from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.core.supervision import (
+    add_supervisor,
+    remove_supervisor,
+    report_unexpected,
+    start_thread,
+    take_unexpected,
+)
 
 _new_loop: Callable[[], asyncio.AbstractEventLoop] = asyncio.new_event_loop
 with contextlib.suppress(ImportError):  # not every system has a build of it
@@ -26,12 +34,59 @@ DAEMON_THREAD_NAME = "may-hang"
 
 _Result = TypeVar("_Result")
 _Arguments = TypeVarTuple("_Arguments")
+_running_tasks: set[asyncio.Task[Any]] = set()
+"""A loop holds its tasks only weakly."""
 
 
 def run(main: Coroutine[Any, Any, _Result]) -> _Result:
     """Run like `asyncio.run`, but on uvloop if available, so that polls and probes take less CPU from the load."""
     with asyncio.Runner(loop_factory=_new_loop) as runner:
+        runner.get_loop().set_exception_handler(report_error_of_callback)
         return runner.run(main)
+
+
+def report_error_of_callback(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    """A loop's exception handler. It leaves out connections that break, and the tasks and generators of libraries."""
+    error = context.get("exception")
+    is_of_connection = isinstance(error, OSError) and "handle" not in context
+    if error is None or is_of_connection or context.keys() & {"future", "task", "asyncgen"}:
+        loop.default_exception_handler(context)
+    else:
+        report_unexpected(error)
+
+
+def start_task(
+    work: Coroutine[Any, Any, _Result], *, name: str | None = None, caller_handles: tuple[type[Exception], ...] = ()
+) -> asyncio.Task[_Result]:
+    """Start a supervised task. Any exception is unexpected, unless the caller takes it from the task."""
+
+    def on_done(task: asyncio.Task[_Result]) -> None:
+        _running_tasks.discard(task)
+        error = None if task.cancelled() else task.exception()
+        if isinstance(error, Exception) and not isinstance(error, caller_handles):
+            report_unexpected(error)
+
+    task = asyncio.create_task(work, name=name)
+    _running_tasks.add(task)
+    task.add_done_callback(on_done)
+    return task
+
+
+@contextlib.contextmanager
+def supervising(on_error: Callable[[BaseException], object]) -> Iterator[None]:
+    """Within this context, call ``on_error`` on the running loop for the unexpected errors of all background work."""
+
+    def deliver() -> None:
+        for error in take_unexpected():
+            on_error(error)
+
+    wake = threadsafe(deliver)
+    add_supervisor(wake)
+    try:
+        yield
+    finally:
+        remove_supervisor(wake)
+        deliver()
 
 
 async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = DAEMON_THREAD_NAME) -> _Result:
@@ -45,7 +100,7 @@ async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = DAEMO
         except BaseException as error:
             ended.set_exception(error)
 
-    threading.Thread(target=do, name=thread_name, daemon=True).start()
+    start_thread(do, name=thread_name)
     return await asyncio.wrap_future(ended)
 
 
@@ -67,8 +122,15 @@ async def sleep_or_until_set(seconds: float, event: asyncio.Event) -> None:
             await event.wait()
 
 
+async def successes_of(attempts: Iterable[Coroutine[Any, Any, _Result]]) -> list[_Result]:
+    """Make all attempts at once, and return the results of those that did not fail."""
+    tasks = [start_task(attempt, caller_handles=(ConfmanTuiError,)) for attempt in attempts]
+    outcomes = await asyncio.gather(*tasks, return_exceptions=True)
+    return [outcome for outcome in outcomes if not isinstance(outcome, BaseException)]
+
+
 async def cancel_and_wait(tasks: Iterable[asyncio.Task[Any] | None]) -> None:
-    """Cancel the tasks, skipping any None, and wait until they have ended. Their errors are ignored."""
+    """Cancel the tasks, skipping any None, and wait until they have ended. `start_task` reports their errors."""
     running = [task for task in tasks if task is not None]
     for task in running:
         task.cancel()

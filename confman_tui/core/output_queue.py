@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections import deque
 from math import inf
@@ -10,6 +9,7 @@ from queue import SimpleQueue
 from typing import TextIO
 
 from confman_tui.core.secret import hide_in_output
+from confman_tui.core.supervision import start_thread
 
 MAX_WAITING_TEXTS = 10_000
 _CHECK_EVERY_S = 0.002
@@ -28,7 +28,7 @@ class OutputQueue:
         """How many texts `offer` has left out."""
         self.error: OSError | None = None
         """The latest error in writing; that text is lost."""
-        threading.Thread(target=self._write_forever, name="output", daemon=True).start()
+        self._thread = start_thread(self._write_forever, name="output")
 
     @property
     def is_empty(self) -> bool:
@@ -51,7 +51,7 @@ class OutputQueue:
             written = self._written
             deadline = time.monotonic() + stall_timeout_s
             while self._waiting and self._written == written:
-                if time.monotonic() >= deadline:
+                if time.monotonic() >= deadline or not self._thread.is_alive():
                     return
                 time.sleep(_CHECK_EVERY_S)
 

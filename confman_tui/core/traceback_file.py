@@ -11,14 +11,22 @@ from pathlib import Path
 
 from confman_tui import __version__
 from confman_tui.core.paths import state_dir
-from confman_tui.core.secret import hide_in_output
+from confman_tui.core.secret import hide_in_message, hide_in_output
+from confman_tui.core.supervision import ChildError
 
 _FILE_NAME = f"traceback-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}.txt"
 """A process has one file, with each of its different tracebacks."""
 
 
+def error_summary(error: BaseException) -> str:
+    """Return the exception's type and message, without known secrets."""
+    return hide_in_message(str(error) if isinstance(error, ChildError) else f"{type(error).__name__}: {error}")
+
+
 def traceback_text(error: BaseException) -> str:
     """Return the lines of code that led to the exception and to its causes, each with the exception's type."""
+    if isinstance(error, ChildError):
+        return hide_in_output(error.traceback)
     chain: list[BaseException] = []
     cause: BaseException | None = error
     while cause is not None and cause not in chain:

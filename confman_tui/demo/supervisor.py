@@ -60,7 +60,12 @@ class DemoCluster(ProcessCluster):
         # session its orphaned process group gets SIGHUP and SIGCONT.
         own_session = sys.platform == "linux"
         process = start(
-            "confman_tui.demo.node", *arguments, output=log_fd, own_session=own_session, inherit=folder.inherited_fds
+            "confman_tui.demo.node",
+            *arguments,
+            output=log_fd,
+            own_session=own_session,
+            inherit=folder.inherited_fds,
+            is_supervised=False,
         )
         with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
             process.send(options)

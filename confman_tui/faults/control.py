@@ -151,6 +151,9 @@ class DemoControl(NodeControl, Protocol):
     def full_disk(self) -> FullDisk | None:
         """The latest time that `wait_ready` or `take_ended` saw the nodes' disk full."""
 
+    def is_relay_stopped(self) -> bool:
+        """Return whether the nodes' traffic is held up because our relay is suspended. Never blocks."""
+
     def check_links(self, *nodes: str) -> None:
         """Raise FaultRefusedError if a link fault would not reach the traffic of these nodes."""
 

@@ -21,6 +21,7 @@ from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
+from confman_tui.core.supervision import reporting_unexpected
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
@@ -374,6 +375,7 @@ class ExternalNodes:
     def _run_command(self, kind: FaultKind, node: str) -> FaultCommand:
         command = FaultCommand(self._redacted_command(kind, node))
 
+        @reporting_unexpected()
         def ended(future: Future[Done]) -> None:
             command.problem = future.result().problem
             command.returned = self._time_of(future.result().at)

@@ -20,6 +20,7 @@ from confman_tui.core.child_process.pipes import receive_all
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.core.secret import Secret, known_secrets
+from confman_tui.core.supervision import start_thread
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
@@ -126,7 +127,7 @@ class Guard:
 
     def __init__(self) -> None:
         self._process: ChildProcess | None = None
-        self._listener = threading.Thread()
+        self._listener: threading.Thread | None = None
         self._tasks: dict[int, tuple[Task, Future[Done]]] = {}
         self._lasting_faults: dict[tuple[str, FaultKind], Task] = {}
         """Registered again with a new guard process if the current one is killed."""
@@ -146,7 +147,7 @@ class Guard:
         with self._lock:
             if self._process is not None and self._process.poll() is None:
                 return
-            if self._listener.ident is not None:
+            if self._listener is not None:
                 self._listener.join()
             # for the guard's warnings, if this program is killed
             terminal = os.dup(STDERR)
@@ -159,10 +160,7 @@ class Guard:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:
                 os.close(terminal)
-            self._listener = threading.Thread(
-                target=self._receive_results, args=(process,), name="fault guard", daemon=True
-            )
-            self._listener.start()
+            self._listener = start_thread(self._receive_results, process, name="fault guard")
             for task in tuple(self._lasting_faults.values()):
                 self.submit(msgspec.structs.replace(task, argv=(), ends_fault=None))
             for deadline in tuple(self._deadlines.values()):
@@ -222,7 +220,7 @@ class Guard:
                     self.start()
             process = self._process
             self._process = None
-        if process is None:
+        if process is None or self._listener is None:
             return ()
         process.close_input()
         self._listener.join(EXIT_TIMEOUT_S)

@@ -14,10 +14,12 @@ from dataclasses import dataclass
 from math import inf
 from time import monotonic, sleep
 
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.core.machine.processes import still_runs
 from confman_tui.core.secret import remember
+from confman_tui.core.supervision import reporting_unexpected, start_thread
 from confman_tui.faults.commands.running import run_command
 from confman_tui.faults.commands.shared_restart import SharedRestart
 from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
@@ -57,6 +59,15 @@ class _NodeGuard:
         self._own_undos: dict[FaultKind, Done] = {}
         """The outcome of each undo at a deadline, until the program asks for that undo."""
         self._timer: threading.Timer | None = None
+
+    def queue(self, work: Callable[..., None], *arguments: object) -> None:
+        """Do the work on the node's thread, which survives a bug in it and can still undo the faults."""
+
+        def run() -> None:
+            with reporting_unexpected():
+                work(*arguments)
+
+        self.executor.submit(run)
 
     def run_task(self, task: Task) -> None:
         if task.lasting_fault is not None and self._ending.is_set() and task.argv:
@@ -114,7 +125,7 @@ class _NodeGuard:
 
     def _on_timer(self) -> None:
         with suppress(RuntimeError):  # the guard is ending, and undoes everything
-            self.executor.submit(self._undo_overdue_faults)
+            self.queue(self._undo_overdue_faults)
 
     def _undo_overdue_faults(self) -> None:
         for kind, fault in self._faults_in_order_of_undoing():
@@ -198,9 +209,7 @@ class _NodeGuard:
                 return self._shared_restart.run(node, command.argv, command.log_path)
             return run_command(command.argv, lambda: inf, command.log_path)
 
-        thread = threading.Thread(target=lambda: on_end(run()), daemon=True)
-        thread.start()
-        return thread
+        return start_thread(lambda: on_end(run()), name=f"restart of {node}")
 
 
 def _is_running(undo: Undo) -> bool:
@@ -226,6 +235,15 @@ class GuardProcess:
         self._shared_restart = SharedRestart()
 
     def serve(self) -> None:
+        with reporting_unexpected():
+            self._handle_messages()
+        self._ending.set()
+        for node in self._nodes.values():
+            node.queue(node.undo_all)
+        for node in self._nodes.values():
+            node.executor.shutdown()
+
+    def _handle_messages(self) -> None:
         for message in receive_all(STDIN, Begin | Task | Deadline | Ping):
             match message:
                 case Begin():
@@ -235,17 +253,12 @@ class GuardProcess:
                         os.environb[key.encode("latin-1")] = text.encode("latin-1")
                 case Task():
                     node = self._guard_of(message.node)
-                    node.executor.submit(node.run_task, message)
+                    node.queue(node.run_task, message)
                 case Deadline():
                     node = self._guard_of(message.node)
-                    node.executor.submit(node.move_deadline, message)
+                    node.queue(node.move_deadline, message)
                 case Ping():
                     self._report(message)
-        self._ending.set()
-        for node in self._nodes.values():
-            node.executor.submit(node.undo_all)
-        for node in self._nodes.values():
-            node.executor.shutdown()
 
     def _guard_of(self, node: str) -> _NodeGuard:
         if node not in self._nodes:
@@ -266,4 +279,5 @@ if __name__ == "__main__":
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGTSTP):
         # a handler and not SIG_IGN, which the commands would inherit
         signal.signal(number, lambda *_: None)
+    pass_errors_to_program()
     GuardProcess(int(sys.argv[2])).serve()

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable
 
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.supervision import start_thread
 
 EXIT_TIMEOUT_S = 30.0
 _POLL_INTERVAL_S = 0.02
@@ -27,5 +27,5 @@ def track_shutdown(pid: int, alive: Callable[[], bool], clock: Clock = now) -> F
             time.sleep(_POLL_INTERVAL_S)
         command.returned = clock()
 
-    threading.Thread(target=wait, name=f"shutdown of {pid}", daemon=True).start()
+    start_thread(wait, name=f"shutdown of {pid}")
     return command

@@ -61,7 +61,9 @@ class CommandRunner:
                     terminal = self._terminals[owner.folder] = LogTerminal(log_fd)
                     stack.callback(os.close, log_fd := terminal.fd)
             inherit = self._folder.inherited_fds
-            process = start("confman_tui.launch.node_program", output=log_fd, own_session=True, inherit=inherit)
+            process = start(
+                "confman_tui.launch.node_program", output=log_fd, own_session=True, inherit=inherit, is_supervised=False
+            )
         owner.process = process
         self._set_group(owner, process.pid)
         try:

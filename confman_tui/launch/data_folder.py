@@ -70,7 +70,7 @@ class DataFolder:
                 f"The demo cluster can't write to the temporary folder {tempfile.gettempdir()}: {error.strerror}."
             ) from None
         with contextlib.suppress(OSError):
-            folder._remover = start("confman_tui.launch.remover", str(path), own_session=True)
+            folder._remover = start("confman_tui.launch.remover", str(path), own_session=True, is_supervised=False)
         return folder
 
     @classmethod
@@ -89,7 +89,7 @@ class DataFolder:
             ) from None
         if sys.platform != "linux":
             with contextlib.suppress(OSError):
-                folder._remover = start("confman_tui.launch.remover", own_session=True)
+                folder._remover = start("confman_tui.launch.remover", own_session=True, is_supervised=False)
         return folder
 
     @classmethod

@@ -164,6 +164,9 @@ class ProcessCluster(NodeProcesses):
     def prepare(self, node: str) -> None:
         """Do nothing: no process has to be looked up before a fault, because this cluster started the nodes itself."""
 
+    def is_relay_stopped(self) -> bool:
+        return False
+
     def check_links(self, *nodes: str) -> None:
         """Do nothing: unless a subclass has a relay, the nodes impair their links themselves."""
 

@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from confman_tui.clients.redirects import NO_ALIASES
+from confman_tui.core.supervision import reporting_unexpected, start_thread
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_support.locust_setup import LogCapture, LogStream, prepare_locust
 from confman_tui.load.run_model.outcome import RunOutcome
@@ -70,9 +71,7 @@ class Engine:
             if self._thread is not None:
                 return
             self._logs.install()
-            thread = threading.Thread(target=self._thread_main, name="load-engine", daemon=True)
-            thread.start()
-            self._thread = thread
+            self._thread = start_thread(self._thread_main, name="load-engine")
         self._started.wait()
 
     def run(
@@ -183,6 +182,9 @@ class Engine:
         import gevent
         from gevent.event import Event
 
+        from confman_tui.load.greenlets import supervise_hub
+
+        supervise_hub()
         hub = gevent.get_hub()
         hub.exception_stream = LogStream()
         woken = Event()
@@ -198,7 +200,8 @@ class Engine:
                 woken.wait()
                 woken.clear()
                 while self._commands:
-                    self._commands.popleft()()
+                    with reporting_unexpected():  # the run must still be able to end
+                        self._commands.popleft()()
         except BaseException as error:
             self._fatal_error = error
         finally:

@@ -18,6 +18,7 @@ import gevent
 from gevent.lock import BoundedSemaphore
 
 from confman_tui.clients.policy import LOGIN_PATIENCE_S, Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.core.supervision import report_if_bug
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.context import RunContext
 from confman_tui.load.operations.mix import PreparedRequest
@@ -89,6 +90,7 @@ class UserRequestSender:
         try:
             failure = self._attempt_until_final(prepared, timeout_s)
         except Exception as error:
+            report_if_bug(error)
             failure = failures.failure_from_error(error)
         if self._policy is not None:
             _keep_only_proven_outcome(self._policy, prepared, failure)

@@ -16,7 +16,7 @@ from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, StartChild, start
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, start_task
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
@@ -77,6 +77,7 @@ class Observer:
     _spawned_at = 0.0
     _crash_error = ""
     _registers_run_id = ""
+    _are_registers_paused = False
     _process: ChildProcess | None = None
     _pipe: MessagePipe | None = None
     _process_ended: asyncio.Event | None = None
@@ -117,6 +118,7 @@ class Observer:
         self._on_scrape = on_scrape
         self._start_child = start_child
         self._run_ids: list[str] = []
+        self._recovering_nodes: set[str] = set()
         self._polling_started = asyncio.Event()
         self._probe_stopped = asyncio.Event()
 
@@ -126,7 +128,7 @@ class Observer:
         """Start polling, but not the probe. Raises ClusterError if the process does not start in time."""
         self._spawn()
         assert self._process_ended is not None
-        waits = [asyncio.create_task(event.wait()) for event in (self._polling_started, self._process_ended)]
+        waits = [start_task(event.wait()) for event in (self._polling_started, self._process_ended)]
         try:
             await asyncio.wait(waits, timeout=START_TIMEOUT_S, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -166,7 +168,7 @@ class Observer:
         if process is self._process and self._began and not self._closed:
             why = self._crash_error or process.exit_status_text()
             self._on_trouble(f"the polling process ended ({why}) and is being restarted")
-            self._restart_task = asyncio.get_running_loop().create_task(self._restart(), name="observer restarts")
+            self._restart_task = start_task(self._restart(), name="observer restarts")
 
     async def _restart(self) -> None:
         self._release_process()
@@ -181,7 +183,12 @@ class Observer:
         self._send(SetWriteLogging(self._logging_writes, self._run_probe_s))
         if self._probing:
             self._send(StartProbe())
-        # Registers are not started again: the new process would repeat values that the old one wrote.
+        if self._registers_run_id:
+            # on new keys, since the new process repeats the values that the old one wrote
+            self._send(StartRegisters(f"{self._registers_run_id}-{len(self._run_ids)}"))
+            self._send(SetRegistersPaused(self._are_registers_paused))
+        for node in tuple(self._recovering_nodes):
+            self.track_recovery(node)
 
     async def stop(self) -> None:
         """End the process; no callback is called afterwards."""
@@ -242,9 +249,10 @@ class Observer:
 
     async def stop_probe(self, within_s: float | None = None) -> None:
         """Stop the probe, and wait for its writes in flight until they time out, or for at most ``within_s``."""
-        if not self._probing or self._pipe is None:
-            return
+        is_running = self._probing and self._pipe is not None
         self._probing = False
+        if not is_running:
+            return
         self._probe_stopped.clear()
         self._send(StopProbe())
         await sleep_or_until_set(PROBE_STOP_TIMEOUT_S if within_s is None else within_s, self._probe_stopped)
@@ -262,6 +270,7 @@ class Observer:
         self._send(StartRegisters(run_id))
 
     def set_registers_paused(self, is_paused: bool) -> None:
+        self._are_registers_paused = is_paused
         self._send(SetRegistersPaused(is_paused))
 
     def stop_registers_nowait(self) -> None:
@@ -271,17 +280,19 @@ class Observer:
 
     async def stop_registers(self) -> None:
         """Stop writing and reading registers; every operation has been reported when this returns."""
-        if not self._registers_run_id or self._pipe is None:
-            return
+        are_running = bool(self._registers_run_id) and self._pipe is not None
         self._registers_stopped.clear()
         self.stop_registers_nowait()
-        await sleep_or_until_set(REGISTERS_STOP_TIMEOUT_S, self._registers_stopped)
+        if are_running:
+            await sleep_or_until_set(REGISTERS_STOP_TIMEOUT_S, self._registers_stopped)
 
     def track_recovery(self, node: str) -> None:
         """Poll fast for a node whose fault was just undone and, if the probe may write, time when it catches up."""
+        self._recovering_nodes.add(node)
         self._send(TrackRecovery(node, secrets.token_hex(4)))
 
     def end_recovery_tracking(self, node: str) -> None:
+        self._recovering_nodes.discard(node)
         self._send(EndRecoveryTracking(node))
 
     # -- messages

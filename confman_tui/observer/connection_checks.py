@@ -19,8 +19,9 @@ from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.clients.tls import why_files_unusable
 from confman_tui.cluster.polling import MAX_HANDSHAKE_ROUND_TRIPS, Poller
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.secret import hide_in_own_text
+from confman_tui.core.supervision import report_if_bug
 
 INTERVAL_S: Final = 5.0
 RETRY_INTERVAL_S: Final = 2.0
@@ -90,14 +91,14 @@ class ConnectionChecker:
         if attempts.task or attempts.ended or poll.sent - attempts.started_at < interval_s:
             return False
         attempts.started_at = poll.sent
-        attempts.task = asyncio.create_task(self._attempt(poll.node), name=f"new connection to {poll.node}")
+        attempts.task = start_task(self._attempt(poll.node), name=f"new connection to {poll.node}")
         self._tasks.add(attempts.task)
         attempts.task.add_done_callback(self._tasks.discard)
         return True
 
     async def _attempt(self, node: str) -> _Attempt:
         unusable_files = why_files_unusable(self._tls) if node.startswith("https:") else ""
-        sending = asyncio.create_task(self._send(node))
+        sending = start_task(self._send(node))
         try:
             # In slices, so that a stall of this process uses up one slice and not the node's time.
             for _ in range(ceil(self._timeout_s / _TIMEOUT_SLICE_S)):
@@ -119,6 +120,7 @@ class ConnectionChecker:
             is_usual = self._poller.got_status_lately(node, response.status_code)
             return _Attempt("" if is_usual else _why_turned_away(response))
         except Exception as error:
+            report_if_bug(error)
             kind, detail = classify(error)
             if kind is PollKind.NOT_SENT:
                 return _Attempt(own_problem=detail)

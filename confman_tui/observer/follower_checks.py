@@ -15,7 +15,7 @@ from confman_tui.cluster.discovery import TIMEOUT_S
 from confman_tui.cluster.health.leader_contacts import CONTACT_DELAY_S
 from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.systems.interface import HttpRequest, line
 from confman_tui.systems.members import ContactReport, LeaderContact
 from confman_tui.systems.plugins.adapter import leader_contacts, reports_contacts
@@ -59,7 +59,7 @@ class FollowerChecker:
             return
         if view.at >= self._due_at(view):
             self._started_at = view.at
-            self._task = asyncio.create_task(self._check(view.write_endpoint, view), name="follower contacts")
+            self._task = start_task(self._check(view.write_endpoint, view), name="follower contacts")
 
     async def stop(self) -> None:
         await cancel_and_wait([self._task])

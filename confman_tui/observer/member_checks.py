@@ -19,7 +19,7 @@ from confman_tui.clients.responses import advice_on_empty_500
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.silence import DEFAULT_POLL_S, DEFAULT_POLL_TIMEOUT_S
 from confman_tui.systems.interface import UNKNOWN_CLIENT, Refusal
 from confman_tui.systems.members import NamesResponder
@@ -128,7 +128,7 @@ class MemberChecker:
             every_s = AFTER_CHANGE_INTERVAL_S
         if view.at - checks.started_at >= every_s:
             checks.started_at, checks.started_count = view.at, checks.started_count + 1
-            checks.task = asyncio.create_task(self._check(poll.node, silent, is_balancer), name=f"check {poll.node}")
+            checks.task = start_task(self._check(poll.node, silent, is_balancer), name=f"check {poll.node}")
 
     async def stop(self) -> None:
         await cancel_and_wait(checks.task for checks in self._checks.values())
@@ -138,7 +138,7 @@ class MemberChecker:
         checks, health = self._checks[node], self._health_check_requests
         check = (poll_timed_out and health.serves_without_status) or health.serves
         transport = self._new_transport() if is_balancer else self._transport
-        serve_check = asyncio.create_task(self._send_check(node, check, transport))
+        serve_check = start_task(self._send_check(node, check, transport))
         try:
             if not poll_timed_out or await self._responds(node, transport):
                 checks.latest = replace(checks.latest, responded_at=checks.started_at)
@@ -166,7 +166,7 @@ class MemberChecker:
 
     async def _responds(self, node: str, transport: LightTransport) -> bool:
         signs = self._health_check_requests.of_life
-        attempts = [asyncio.create_task(self._send_check(node, sign, transport)) for sign in signs]
+        attempts = [start_task(self._send_check(node, sign, transport)) for sign in signs]
         try:
             for attempt in asyncio.as_completed(attempts):
                 if (await attempt).passed:

@@ -18,7 +18,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, ListedVoters, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.quorum import quorum_of
 from confman_tui.observer.messages import MembersRead
 from confman_tui.systems.members import MAX_MEMBERS, ListsMembers, MemberList
@@ -117,7 +117,7 @@ class MemberTracker:
             return False
         # Half a poll early, so that jitter does not put the read off by a whole poll.
         self._next_read_at = view.at + max(MIN_READ_INTERVAL_S, MIN_POLLS_PER_READ * poll_s) - poll_s / 2
-        self._read_task = asyncio.create_task(self._read_member_list(poll.node), name="member list")
+        self._read_task = start_task(self._read_member_list(poll.node), name="member list")
         return True
 
     @property
@@ -268,9 +268,7 @@ class VoterListReader:
         listed = self._voters_by_node.get(node, ListedVoters())
         due = node not in self._read_tasks and poll.sent - (listed.at or -inf) >= VOTER_LIST_READ_INTERVAL_S
         if due and (not listed.at or self._members_disagree(membership)):
-            self._read_tasks[node] = asyncio.create_task(
-                self._read_voters(node, poll.sent), name=f"member list of {node}"
-            )
+            self._read_tasks[node] = start_task(self._read_voters(node, poll.sent), name=f"member list of {node}")
             return replace(poll, listed=listed, requests=poll.requests + 1)
         return replace(poll, listed=listed)
 

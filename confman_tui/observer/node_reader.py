@@ -14,6 +14,7 @@ import msgspec
 
 from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, LogSource, NodeLogLine, PolledLeader
 from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.secret import Secret, remember
@@ -38,6 +39,8 @@ class ReaderOptions(msgspec.Struct, frozen=True):
     """What turns `time.monotonic` into the program's clock."""
     follows_output: bool = False
     """Whether to follow the files that the processes write, as for the user's own nodes."""
+    is_restart: bool = False
+    """Whether an earlier reader has reported what the logs in ``folders`` hold."""
 
 
 class ReaderCommand(msgspec.Struct, frozen=True):
@@ -81,6 +84,9 @@ class _Reader:
         self._meters = {node: NodeMeter(node, folder) for node, folder in folders.items()}
         paths = {node: folder / LOG_FILE for node, folder in folders.items()}
         self._logs = ClusterLogs(paths, options.marks, MAX_LOG_CHARS_PER_READING, self._clock)
+        if options.is_restart:
+            self._logs.poll()
+            self._logs.take_lines()
         self._own_logs = OwnLogs(self._logs, options.marks, self._clock)
         self._known = ReaderCommand({})
         self._sources: tuple[LogSource, ...] = ()
@@ -144,6 +150,7 @@ class _Reader:
 
 def main() -> None:
     end_with_program()
+    pass_errors_to_program()
     with suppress(EOFError, BrokenPipeError):
         options = receive(STDIN, ReaderOptions)
         remember(options.secrets)

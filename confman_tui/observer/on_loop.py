@@ -10,8 +10,8 @@ from typing import Any, cast
 
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.clock import Clock, now
-from confman_tui.observer.messages import ObserverCrashed
-from confman_tui.observer.process import ObserverService
+from confman_tui.core.event_loop import start_task
+from confman_tui.observer.process import ObserverService, report_crash
 
 Serve = Callable[[asyncio.Queue[Any], Callable[..., None]], Coroutine[Any, Any, None]]
 """Takes a queue of messages, which ends with None, and a function that sends messages back."""
@@ -38,7 +38,7 @@ class TaskAsChild:
             for message in messages:
                 loop.call_soon(on_message, message)
 
-        self._task = loop.create_task(self._serve(self._inbox, send_back))
+        self._task = start_task(self._serve(self._inbox, send_back))
         self._task.add_done_callback(lambda task: on_end())
         return self
 
@@ -79,4 +79,4 @@ async def _observe_and_report_crash(inbox: asyncio.Queue[Any], send_back: Callab
     try:
         await observe(now, inbox, send_back)
     except Exception as error:
-        send_back(ObserverCrashed(f"{type(error).__name__}: {error}"))
+        send_back(report_crash(error))

@@ -29,11 +29,15 @@ from confman_tui.cluster.polling_mode import PollingMode
 from confman_tui.cluster.states import ClusterView, FactKind, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core import event_loop as loops
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
-from confman_tui.core.machine.local_limits import exit_reason_of
+from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.core.event_loop import start_task
+from confman_tui.core.machine.local_limits import exit_reason_of_limit
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.supervision import report_unexpected
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.observer.connection_checks import ConnectionChecker
 from confman_tui.observer.follower_checks import FollowerChecker
@@ -178,11 +182,8 @@ class ObserverService:
         self._outbox.put(PollingStarted(), at_once=True)
         self._report_polling_mode()
         self._poller.start()
-        handlers: set[asyncio.Task[None]] = set()
         while (message := await inbox.get()) is not None:
-            task = asyncio.create_task(self.handle_message(message))
-            handlers.add(task)
-            task.add_done_callback(handlers.discard)
+            start_task(self.handle_message(message))
         await self.close()
 
     async def handle_message(self, message: ToObserver) -> None:
@@ -357,8 +358,19 @@ async def serve(options: ObserverOptions, output_fd: int) -> None:
     await service.serve(inbox)
 
 
+def report_crash(error: Exception) -> ObserverCrashed:
+    """Report a bug as such, and return the message that tells the program why the observer ends."""
+    if (limit := exit_reason_of_limit(error)) is not None:
+        return ObserverCrashed(limit.text)
+    if isinstance(error, ConfmanTuiError):
+        return ObserverCrashed(str(error))
+    report_unexpected(error)
+    return ObserverCrashed(type(error).__name__)
+
+
 def main() -> None:
     end_with_program()
+    pass_errors_to_program()
     remember_inherited(os.environ)
     sink = reserve_stdout_for_messages()
     crash_sink = os.dup(sink)
@@ -367,7 +379,7 @@ def main() -> None:
     except EOFError:
         pass  # the program has ended before it sent its first message
     except Exception as error:
-        send(crash_sink, ObserverCrashed(exit_reason_of(error).text))
+        send(crash_sink, report_crash(error))
         os._exit(EXIT_CRASHED)
     # Abandon whatever still runs, such as a write to a silent node: its result is no longer needed.
     os._exit(0)

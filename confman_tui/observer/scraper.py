@@ -22,7 +22,8 @@ from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.clients.throttle import retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
+from confman_tui.core.supervision import report_if_bug
 from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import Metrics
 from confman_tui.systems.members import MAX_MEMBERS
@@ -87,7 +88,7 @@ class _NodeScraper:
         except TimeoutError:
             return NodeScrape(self.node, self._clock(), "timed out")
         except Exception as error:
-            # The error becomes the scrape's result: a defect here must not end the observer.
+            report_if_bug(error)
             return NodeScrape(self.node, self._clock(), classify(error)[1])
         self.has_metrics = True
         before, self._previous_totals = self._previous_totals, (began, totals)
@@ -179,7 +180,7 @@ class Scraper:
         self._start(scraper)
 
     def _start(self, scraper: _NodeScraper) -> None:
-        task = asyncio.get_running_loop().create_task(self._scrape(scraper), name=f"scrape {scraper.node}")
+        task = start_task(self._scrape(scraper), name=f"scrape {scraper.node}")
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 

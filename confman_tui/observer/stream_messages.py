@@ -13,6 +13,7 @@ from confman_tui.history.stream_records import StreamSample
 from confman_tui.systems.interface import Access
 
 STREAM_PROCESS_MODULE = "confman_tui.observer.stream_process"
+REPORT_EVERY_S = 0.25
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,3 +52,4 @@ class StreamReport(msgspec.Struct, frozen=True):
     """Whether all watches were opened and all leases granted."""
     error: str = ""
     """The error that ends the process; empty while it works."""
+    at: float | None = None

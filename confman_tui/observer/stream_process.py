@@ -14,19 +14,20 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.clients.tls import context_for
 from confman_tui.core import event_loop
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import ClusterError
+from confman_tui.core.errors import ClusterError, ConfmanTuiError
+from confman_tui.core.supervision import report_unexpected
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import WATCH_KINDS, StreamSample
-from confman_tui.observer.stream_messages import Finish, StreamOptions, StreamReport, UseMembers
+from confman_tui.observer.stream_messages import REPORT_EVERY_S, Finish, StreamOptions, StreamReport, UseMembers
 from confman_tui.workloads.streams.calls import MAX_REQUESTS_IN_FLIGHT, StreamCaller
 from confman_tui.workloads.streams.leases import LeaseHolders
 from confman_tui.workloads.streams.watchers import WRITERS, Watchers
 
-_REPORT_EVERY_S = 0.25
 _START_STALL_TIMEOUT_S = 20.0
 """Start-up fails after this long without a watch event or lease grant. A Consul election takes less time."""
 
@@ -106,15 +107,16 @@ class _StreamRunner:
             self._request_sender.permanently_refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
         ):
             self._report()
-            await asyncio.sleep(_REPORT_EVERY_S)
+            await asyncio.sleep(REPORT_EVERY_S)
         raise ClusterError(self._request_sender.last_error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
 
     def _report(self, *, last: bool = False) -> None:
         due = last or (
-            self._ready and not self._finish.is_set() and self._clock() - self._last_sample_at > 1 - _REPORT_EVERY_S / 2
+            self._ready and not self._finish.is_set() and self._clock() - self._last_sample_at > 1 - REPORT_EVERY_S / 2
         )
         operations, self._operations = self._operations, []
-        send(self._report_fd, StreamReport(operations, self._take_metrics_sample(last) if due else None, self._ready))
+        sample = self._take_metrics_sample(last) if due else None
+        send(self._report_fd, StreamReport(operations, sample, self._ready, at=self._clock()))
 
     def _take_metrics_sample(self, is_final: bool) -> StreamSample:
         now, options, lost = self._clock(), self._options, self._lease_audit.lost
@@ -134,12 +136,15 @@ class _StreamRunner:
 
 def main() -> None:
     end_with_program()
+    pass_errors_to_program()
     remember_inherited(os.environ)
     sink = reserve_stdout_for_messages()
     try:
         event_loop.run(_StreamRunner(receive(STDIN, StreamOptions), sink).run())
     except* Exception as group:
         error = group.exceptions[0]
+        if not isinstance(error, ConfmanTuiError | EOFError | BrokenPipeError):
+            report_unexpected(error)
         send(sink, StreamReport([], error=str(error) if isinstance(error, ClusterError) else repr(error)))
     os._exit(1)
 

@@ -86,6 +86,12 @@ class Outage:
     diagnosis: ElectionDiagnosis | None = None
     """That of its election or, if it had none and was long enough, its own."""
     had_election: bool = False
+    unobserved_s: float = 0.0
+    """This program's own stall, which ``seconds`` leaves out. The downtime may have been that much longer."""
+
+    @property
+    def is_lower_bound(self) -> bool:
+        return self.lasting or self.unobserved_s > 0
 
     @property
     def own_diagnosis(self) -> ElectionDiagnosis | None:

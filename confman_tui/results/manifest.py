@@ -206,6 +206,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The run's main metrics and its verdict."""
     watch_reasons: tuple[ExitReason, ...] = ()
     """The reasons of a watch's verdict in full, since a watch has no other file of results."""
+    watch_findings: tuple[Finding, ...] = ()
+    """The same reasons as data, from which their advice follows. Empty up to 0.9.0."""
     command: CommandInfo | None = None
     """None unless the run is the last of a command that has findings of its own."""
 
@@ -292,7 +294,7 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
 
 def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
     listed: dict[str, Any] = {row.listed_as: value for row, value in values_in(result, lambda row: row.listed_as)}
-    unfinished = any(outage.lasting for outage in result.outages)
+    unfinished = any(outage.is_lower_bound for outage in result.outages)
     return ManifestMetrics(
         **listed,
         downtime_unfinished=unfinished,
@@ -314,7 +316,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         failed=sum(one.outcome.failures for one in results),
         elections=sum(not item.stalled for one in results for item in one.elections),
         longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
-        downtime_unfinished=any(item.lasting for one in results for item in one.outages),
+        downtime_unfinished=any(item.is_lower_bound for one in results for item in one.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lower_bounds=lower_bounds_in(*results),
         lost=sum(one.lost for one in verified) if verified else None,

@@ -14,6 +14,7 @@ from contextlib import contextmanager
 from typing import ParamSpec, TypeVar
 
 from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import start_task
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.session.shutdown_deadline import CHECK_INTERVAL_S, STALL_TIMEOUT_S
 
@@ -43,7 +44,7 @@ class FinalChecks:
     def begin(self, is_load_stopping: Callable[[], bool], on_stall: Callable[[], None]) -> None:
         """Watch the progress until `end`. A load that is stopping has time limits of its own."""
         self.note_progress()
-        self._watchdog = asyncio.create_task(self._watch(is_load_stopping, on_stall), name="final checks")
+        self._watchdog = start_task(self._watch(is_load_stopping, on_stall), name="final checks")
 
     def end(self) -> None:
         if self._watchdog is not None:

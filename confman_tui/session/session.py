@@ -12,10 +12,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import ClusterError
+from confman_tui.core.errors import EXIT_CRASH, ClusterError
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.text.numbers import plural_s
+from confman_tui.faults.control import FaultRefusedError
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.engine import Engine
@@ -90,6 +93,8 @@ class Session:
         """The names of the nodes whose ports this program chose."""
         self.run: ScenarioRun | None = None
         self.stops = Stops()
+        self.unexpected_error: BaseException | None = None
+        """What has made the session `fail`."""
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
         self.final_checks = FinalChecks(clock)
@@ -249,8 +254,8 @@ class Session:
 
     def _stop_load(self) -> None:
         in_flight = self.engine.health().in_flight
-        self.report_phase(Phase.STOPPING, f"{in_flight} request{plural_s(in_flight)} in flight")
         self.engine.stop_run(within_s=None if self.final_checks.stop_cause is None else STOP_ON_QUIT_WITHIN_S)
+        self.report_phase(Phase.STOPPING, f"{in_flight} request{plural_s(in_flight)} in flight")
 
     def quit(self) -> None:
         """Stop all work except the checks and the cleanup, which continue as long as they make progress."""
@@ -265,6 +270,26 @@ class Session:
         self._begin_exit()
         self.stop_checks(StopCause.INTERRUPTED)
         self.final_checks.end()
+
+    def fail(self, error: BaseException) -> None:
+        """End as after a signal, because our own work has raised ``error``. No check can be trusted after that."""
+        finding = Finding.of_saved_reason(exit_reason_of(error, self.settings.output_dir))
+        # the signal that ends this program may have reached its children too
+        if self.unexpected_error is not None or (self.was_ended_by_user and finding.exit_code != EXIT_CRASH):
+            return
+        self.unexpected_error = error
+        self.tree.add_finding(finding)
+        if self.run is not None:
+            self.run.findings.append(finding)
+        self.interrupt()
+        if self.connection is not None and self.interactive and not self._closed:  # a schedule undoes its own faults
+            with contextlib.suppress(FaultRefusedError):  # `close` names the nodes that stay impaired
+                self.connection.incidents.fault_tracker.undo_all(by=BY_USER, if_any=True)
+        self.report_finding(finding)
+
+    @property
+    def was_ended_by_user(self) -> bool:
+        return self.stops.user_quit.is_set() and self.unexpected_error is None
 
     def _begin_exit(self) -> None:
         self.stops.begin_exit(by_user=True)

@@ -14,6 +14,8 @@ from typing import Any, TypeVarTuple
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
+from confman_tui.core.event_loop import start_task
+from confman_tui.core.supervision import start_thread
 from confman_tui.faults.confirmation import preview_drill, preview_undo_all
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
@@ -105,9 +107,8 @@ class SessionThread:
 
     @property
     def crash(self) -> BaseException | None:
-        """The first unexpected exception on the session's thread, if any."""
-        ended = self._activities.crash if self._activities is not None else None
-        return ended or self._crash
+        """The exception that has kept the session from closing in order, if any."""
+        return self._crash
 
     @property
     def result(self) -> CommandResult:
@@ -177,8 +178,7 @@ class SessionThread:
             finally:
                 taking_commands.set()
 
-        self._thread = threading.Thread(target=live, name="session", daemon=True)
-        self._thread.start()
+        self._thread = start_thread(live, name="session")
         taking_commands.wait()
 
     async def _main(self, ready_for_commands: threading.Event) -> None:
@@ -192,18 +192,19 @@ class SessionThread:
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
         activities = self._activities = ActivityRunner(session, first)
-        following = asyncio.create_task(follow_restarts(session, activities), name="restarts")
-        connecting = asyncio.create_task(
+        following = start_task(follow_restarts(session, activities), name="restarts")
+        connecting = start_task(
             connect_when_cluster_appears(session, activities, _FIND_CLUSTER_ACTIVITY), name="late cluster"
         )
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_on_loop(activities, finish_checks=False)
         try:
-            await self._quit_event_on_loop.wait()
-            await activities.shut_down(STOP_WITHIN_S if command is None else None)
-            with contextlib.suppress(TimeoutError):
-                await session.close(within_s=CLOSE_WITHIN_S)
+            with event_loop.supervising(partial(self._fail, session)):
+                await self._quit_event_on_loop.wait()
+                await activities.shut_down(STOP_WITHIN_S if command is None else None)
+                with contextlib.suppress(TimeoutError):
+                    await session.close(within_s=CLOSE_WITHIN_S)
         except Exception as error:
             self._crash = self._crash or error
         finally:
@@ -211,6 +212,10 @@ class SessionThread:
             connecting.cancel()
             session.abandon()
             self._emit(PhaseChanged(Phase.CLOSED, now()))
+
+    def _fail(self, session: Session, error: BaseException) -> None:
+        self.quit()
+        session.fail(error)
 
     async def _run_command(self, command: SessionCommand, session: Session) -> None:
         try:
@@ -381,6 +386,5 @@ class SessionThread:
         session = self._session
         if session is not None:
             # on another thread, because a search for processes may hold the fault injector's lock
-            helper = threading.Thread(target=session.abandon, name="abandon", daemon=True)
-            helper.start()
+            helper = start_thread(session.abandon, name="abandon")
             helper.join(within_s)

@@ -7,6 +7,7 @@ from collections.abc import Coroutine
 from typing import Any
 
 from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import start_task
 
 STALL_TIMEOUT_S = 10.0
 """How long the cleanup may stall after the user has quit; longer than an election takes."""
@@ -36,7 +37,7 @@ class ShutdownDeadline:
         """Run ``work`` for at most ``within_s``; if ``interrupted`` (the user quit), only while `note_progress` keeps
         being called. Return why it was cancelled, or "" if it finished. Exceptions of ``work`` propagate."""
         began = self._clock()
-        task = asyncio.create_task(work)
+        task = start_task(work, caller_handles=(Exception,))
         try:
             while not (await asyncio.wait({task}, timeout=CHECK_INTERVAL_S))[0]:
                 now = self._clock()

@@ -17,7 +17,7 @@ class Stops:
         self.verification = asyncio.Event()
         self.exiting = asyncio.Event()
         self.user_quit = asyncio.Event()
-        """Set with `exiting` after ``q`` or a signal, but not when the program ends by itself."""
+        """Set with `exiting` after ``q``, a signal or an internal error, but not when the program's work is done."""
 
     def begin_activity(self) -> None:
         if not self.exiting.is_set():

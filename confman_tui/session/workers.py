@@ -8,7 +8,7 @@ from typing import Any
 
 from confman_tui.clients.addresses import is_loopback
 from confman_tui.core.clock import Clock
-from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.event_loop import start_task, threadsafe
 from confman_tui.core.text.numbers import counted
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
@@ -64,7 +64,7 @@ class WorkerWaiter:
         self._reported_at = None
         on_wait = threadsafe(partial(self._report_progress, plan=plan))
         waited_for: asyncio.Future[Any] = asyncio.wrap_future(self._engine.wait_for_workers(plan, on_wait=on_wait))
-        stopped: asyncio.Future[Any] = asyncio.create_task(stop.wait(), name="stop of the wait for workers")
+        stopped: asyncio.Future[Any] = start_task(stop.wait(), name="stop of the wait for workers")
         try:
             await asyncio.wait({waited_for, stopped}, return_when=asyncio.FIRST_COMPLETED)
             if not waited_for.done():

@@ -17,18 +17,44 @@ from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.reasons.statements import NotCheckedAgain, NothingToCheck
+from confman_tui.results.reasons.own_findings import series_findings
+from confman_tui.results.reasons.statements import NotCheckedAgain, NothingToCheck, RunDidNotPass
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.verdict import reasons_of, verdict_of, verdict_of_reasons
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.wording.finding_text import finding_text
 
+RUN_CHECK = "run"
+"""The check name under which a run's other failures are mentioned."""
+
 
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
     """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
-    return {member.id: _check_run(member) for member in _family_of(store, run)}
+    family = _family_of(store, run)
+    checked = {member.id: _check_run(member) for member in family}
+    for member in {member.id: member for member in (*family, run)}.values():
+        with suppress(ResultsError):  # which `_check_run` reports
+            if (note := _note_on_other_failures(member, checked.get(member.id, ()))) is not None:
+                checked.setdefault(member.id, []).append(note)
+    return checked
+
+
+def _note_on_other_failures(run: StoredRun, checked: Sequence[Finding]) -> Finding | None:
+    """Return a note on the failures that are none of the ``checked`` findings, such as a threshold."""
+    reasons = reasons_of(run.command_findings)
+    if (series := run.series()) is not None:
+        reasons += reasons_of(series_findings(series))
+    elif (result := run.drill() or run.result()) is not None:
+        reasons += verdict_of(result).reasons
+    shown = {finding.check for finding in checked if finding.exit_code}
+    others = [reason for reason in verdict_of_reasons(reasons).failures if reason.finding.check not in shown]
+    if not others:
+        return None
+    why = "; ".join(dict.fromkeys(finding_text(reason.finding) for reason in others))
+    return Finding.of_check(RUN_CHECK, FindingStatus.WARNING, RunDidNotPass(others[0].code, why))
 
 
 def saved_node_names(store: RunStore | None, run: StoredRun) -> dict[str, NodeNames]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
-from confman_tui.checks.observed import ClusterNotObserved
+from confman_tui.checks.observed import ClusterNotObserved, PartNotObserved
 from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.core.errors import Reason
@@ -119,6 +119,14 @@ class ClusterNotObservedWording(Wording[ClusterNotObserved]):
 
     def advice_on(self, found: ClusterNotObserved, context: AdviceContext) -> Advice:
         return self.starved if found.was_starved else self.advice
+
+
+class PartNotObservedWording(Wording[PartNotObserved]):
+    advice = Advice(Reason.NOT_OBSERVED, "run it again with a free core and free memory", "one of our processes failed")
+
+    def sentence(self, found: PartNotObserved, names: NodeNames) -> str:
+        how_long = f"{found.seconds:.1f} s of {found.total_s:.1f} s"
+        return f"{found.subject} were not observed for {how_long}: our process for them ended or stood still"
 
 
 class ClusterWasRestartedWording(Wording[ClusterWasRestarted]):

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from confman_tui.core.errors import Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
 from confman_tui.history.statement import Quote
-from confman_tui.results.reasons.statements import NotCheckedAgain
+from confman_tui.results.reasons.statements import NotCheckedAgain, RunDidNotPass
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.wording.base import REMOVE_THE_CAUSE, Advice, Wording
+from confman_tui.wording.base import REMOVE_THE_CAUSE, Advice, NoteWording, Wording
 from confman_tui.wording.of_runs import SEARCH_AGAIN
 
 ON_ANY_REASON = Advice("verdict", REMOVE_THE_CAUSE)
@@ -43,3 +43,15 @@ class NotCheckedAgainWording(Wording[NotCheckedAgain]):
 
     def sentence(self, found: NotCheckedAgain, names: NodeNames) -> str:
         return f"as recorded, not checked again: {names.in_quoted_text(found.text)}"
+
+
+class RunDidNotPassWording(NoteWording[RunDidNotPass]):
+    label = "not checked again"
+
+    def sentence(self, found: RunDidNotPass, names: NodeNames) -> str:
+        return f"{run_itself_text(found.exit_code)} (exit code {found.exit_code}): {names.in_quoted_text(found.why)}"
+
+
+def run_itself_text(exit_code: int) -> str:
+    is_inconclusive = exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED)
+    return "the run itself was inconclusive" if is_inconclusive else "the run itself failed"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 import secrets
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Protocol
@@ -11,7 +10,7 @@ from typing import Protocol
 from confman_tui.clients.errors import WriteAttempt
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.event_loop import sleep_or_until_set, start_task
 from confman_tui.history.operation import Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import PROBE_NAMESPACE
@@ -20,8 +19,6 @@ MAX_IN_FLIGHT = 64
 HANGING_WRITE_GAP_S = 0.5
 """If nodes limit connections, the probe waits this long after starting a write that hangs before it writes to that node
 again. A write occupies its connection until the node finishes it, which may be long after its deadline."""
-
-_log = logging.getLogger(__name__)
 
 
 def key_prefix(run_id: str) -> str:
@@ -102,8 +99,7 @@ class WriteProbe:
 
     def start(self) -> None:
         if self._task is None:
-            self._task = asyncio.get_running_loop().create_task(self._run(), name="write-probe")
-            self._task.add_done_callback(self._on_task_done)
+            self._task = start_task(self._run(), name="write-probe")
 
     async def stop(self) -> None:
         """Stop probing, and wait at most 3 s for the writes in flight."""
@@ -153,11 +149,11 @@ class WriteProbe:
     def _start_write(self, node: str, at: float) -> None:
         # Counted here, because the loop would otherwise be due again before the task's first step.
         self._operation_sink.started(at)
-        task = asyncio.get_running_loop().create_task(self._attempt_write(node, self.sent_count, at))
+        task = start_task(self._attempt_write(node, self.sent_count, at))
         self.sent_count += 1
         self._in_flight[task] = node
         self._last_write_by_node[node] = task, at
-        task.add_done_callback(self._on_task_done)
+        task.add_done_callback(self._in_flight.pop)
 
     def _next_node(self, nodes: Sequence[str]) -> str:
         """Return the next node in the rotation, preferably one without a write in flight. Writing to an unresponsive
@@ -187,8 +183,3 @@ class WriteProbe:
             self._operation_sink.ended(
                 Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome, rejected=refused)
             )
-
-    def _on_task_done(self, task: asyncio.Task[None]) -> None:
-        self._in_flight.pop(task, None)
-        if not task.cancelled() and task.exception() is not None:
-            _log.error("the write probe failed unexpectedly", exc_info=task.exception())

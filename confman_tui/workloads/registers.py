@@ -13,7 +13,7 @@ from confman_tui.clients.errors import RefusalError, UnreachableError
 from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.register import INVALID_VALUE, READER, WRITER, RegisterPace
 from confman_tui.history.write_outcome import WriteOutcome
@@ -25,6 +25,11 @@ MAX_VALUE_BYTES = 256
 
 def register_key(run_id: str, number: int) -> str:
     return f"register-{run_id}-{number}"
+
+
+def writer_of(key: str) -> str:
+    """Return what the keys of one `RegisterWorkload` share."""
+    return key.rpartition("-")[0]
 
 
 def register_value(run_id: str, value: int, max_bytes: int = MAX_VALUE_BYTES) -> str:
@@ -89,9 +94,8 @@ class RegisterWorkload:
             self._may_send.set()
 
     def start(self) -> None:
-        loop = asyncio.get_running_loop()
-        self._tasks = [loop.create_task(self._write_and_read_back_loop(), name="register-writer")]
-        self._tasks += [loop.create_task(self._read_loop(node), name=f"register-reader {node}") for node in self._nodes]
+        self._tasks = [start_task(self._write_and_read_back_loop(), name="register-writer")]
+        self._tasks += [start_task(self._read_loop(node), name=f"register-reader {node}") for node in self._nodes]
 
     async def stop(self) -> None:
         """Cancel the operations in flight. A cancelled write is reported as indeterminate."""

@@ -5,7 +5,6 @@ import json
 from itertools import accumulate, cycle, islice, pairwise
 from pathlib import Path
 from random import Random
-from typing import Any
 
 import httpx
 import pytest
@@ -16,6 +15,7 @@ from confman_tui.clients.discovery.detection import find_system
 from confman_tui.cluster.polling import Poller, _NodePoller
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now
+from confman_tui.core.supervision import take_unexpected
 from tests.support.odd_servers import OddServer, answering, free_port, http, serving
 from tests.support.polls import poll_once
 from tests.support.stepped_loop import run_stepped
@@ -341,8 +341,6 @@ async def test_a_wall_of_failures_does_not_end_the_poller():
 
 
 async def test_a_failing_listener_is_reported_and_polling_continues():
-    complaints: list[dict[str, Any]] = []
-    asyncio.get_running_loop().set_exception_handler(lambda _, context: complaints.append(context))
     async with answering(http(200, json.dumps(READY))) as server:
         polls = Polls()
 
@@ -355,7 +353,7 @@ async def test_a_failing_listener_is_reported_and_polling_continues():
         poller.start()
         await polls.until(lambda seen: len(seen) >= 3)
         await poller.stop()
-    assert [type(one["exception"]) for one in complaints] == [ZeroDivisionError]
+    assert [type(error) for error in take_unexpected()] == [ZeroDivisionError]
 
 
 async def test_stop_is_final_and_start_is_idempotent():

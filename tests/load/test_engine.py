@@ -15,6 +15,7 @@ from dataclasses import replace
 import pytest
 from locust.runners import LocalRunner
 
+from confman_tui.core.supervision import take_unexpected
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import users
 from confman_tui.load.context import context_of
@@ -327,6 +328,7 @@ def test_an_error_in_a_run_is_the_futures_exception(engine, server):
         engine.run(plan(seconds=None), on_sample=broken).result(DEADLINE_S)
     with pytest.raises(ZeroDivisionError, match="broken observer"):
         engine.run(plan(seconds=None), on_sample=lambda _: None, history=BrokenBook()).result(DEADLINE_S)
+    assert LookupError in [type(error) for error in take_unexpected()]
     # and the engine lives on
     assert run(engine, plan()).failures == 0
 

@@ -51,7 +51,6 @@ class Dashboard:
         await asyncio.sleep(after_s)
         while self.activities.busy:  # noqa: ASYNC110 (one activity may follow another)
             await asyncio.sleep(0.5)
-        assert self.activities.crash is None
 
     async def run(self, name="write-1u"):
         await self.idle()

@@ -1,8 +1,9 @@
-"""A linter for three rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
+"""A linter for four rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
 
 - No function has a cyclomatic complexity above 20, as radon counts it (with each ``and``, ``or`` and comprehension).
 - No text, list or tuple is multiplied by a boolean.
 - Nothing is set through a chain of objects, as in ``a.b.c.d = 1``, except for the attributes of a library's objects.
+- Tasks and threads start only through the functions that supervise them, or in a ``TaskGroup`` named ``tasks``.
 """
 
 from __future__ import annotations
@@ -21,12 +22,27 @@ _BOOLEAN_FUNCTIONS = ("bool", "any", "all", "isinstance")
 _MAX_DOTS_IN_TARGET = 2
 _OBJECTS_OF_LIBRARIES = {"styles", "conf", "environment", "_environment"}
 """The attributes that hold Textual's styles, PySyncObj's configuration and Locust's environment."""
+_SUPERVISED_STARTS = {"create_task": "start_task", "ensure_future": "start_task", "Thread": "start_thread"}
+_STARTING_FUNCTIONS = {*_SUPERVISED_STARTS.values(), "_start_awaited"}
 
 
 def problems_in(source: str) -> list[tuple[int, str]]:
     """Return (line, message) for each breach of a rule."""
     tree = ast.parse(source)
-    return sorted([*_complex_functions(tree), *_boolean_factors(tree), *_chained_targets(tree)])
+    return sorted(
+        [*_complex_functions(tree), *_boolean_factors(tree), *_chained_targets(tree), *_unsupervised_starts(tree)]
+    )
+
+
+def _unsupervised_starts(node: ast.AST) -> Iterator[tuple[int, str]]:
+    if isinstance(node, ast.FunctionDef) and node.name in _STARTING_FUNCTIONS:
+        return
+    if isinstance(node, ast.Call):
+        owner, _, name = ast.unparse(node.func).rpartition(".")
+        if name in _SUPERVISED_STARTS and owner != "tasks":
+            yield node.lineno, f"{name} can lose an exception; use {_SUPERVISED_STARTS[name]}"
+    for child in ast.iter_child_nodes(node):
+        yield from _unsupervised_starts(child)
 
 
 def _complex_functions(tree: ast.AST) -> Iterator[tuple[int, str]]:

@@ -107,6 +107,8 @@ class ReadsVerdict:
     """Whether the system promises that these reads are linearizable; None: not known."""
     promise: str = ""
     """A sentence that says whether the system promises linearizable reads, and why."""
+    unobserved_s: float = 0.0
+    """For how much of the run the process that reads the registers was dead or stood still."""
 
     @property
     def conclusive(self) -> bool:

@@ -13,10 +13,12 @@ from confman_tui.checks.reads.evidence import proving_operations, violation_evid
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, Reason
+from confman_tui.core.periods import covered_s
 from confman_tui.core.text.numbers import format_age
 from confman_tui.history.example import Example
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.register import INVALID_VALUE
 from confman_tui.history.statement import SavedStatement, Statement, Value
 from confman_tui.systems.interface import Facts
 
@@ -66,11 +68,14 @@ def check_reads(
     dropped = sum(1 for _ in every)
     checked_until = reads[-1].end if dropped else inf
     writes = [write for write in history.log.of_kinds(Kind.REGISTER_WRITE) if write.start <= checked_until]
+    if history.observer_gaps:
+        reads = _without_reads_of_unreported_writes(reads, writes)
     verdict = analyse_reads(writes, reads, history.faults, on_not_linearizable=culprits.append)
     verdict = replace(verdict, promised=promise[0], promise=promise[1])
     if dropped:
-        note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
-        verdict = replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
+        verdict = _as_incomplete(verdict, f"the last {dropped:,} reads were not checked")
+    if unobserved_s := round(covered_s(history.observer_gaps, history.started, history.ended), 3):
+        verdict = _as_incomplete(replace(verdict, unobserved_s=unobserved_s), f"{unobserved_s:.1f} s were not observed")
     finding = reads_finding(verdict, strict=strict)
     finding = finding.with_examples(_examples(history, verdict, culprits, [*writes, *reads]))
     if not culprits:
@@ -85,6 +90,17 @@ def check_reads(
     ]
     notes = (evidence.notes[0], *about, *evidence.notes[1:])
     return verdict, replace(finding, evidence=replace(evidence, notes=notes, origin=history.started))
+
+
+def _as_incomplete(verdict: ReadsVerdict, why: str) -> ReadsVerdict:
+    note = "; ".join(filter(None, (verdict.note, why)))
+    return replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
+
+
+def _without_reads_of_unreported_writes(reads: list[Operation], writes: list[Operation]) -> list[Operation]:
+    """A process that dies never reports its last write, whose value would seem to be one that nobody wrote."""
+    last_values = {write.key: write.value for write in writes}
+    return [read for read in reads if read.value == INVALID_VALUE or read.value <= last_values.get(read.key, 0)]
 
 
 def _examples(
@@ -112,6 +128,8 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
         return replace(
             finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief=Reason.NOT_LINEARIZABLE
         )
+    if verdict.unobserved_s and strict:
+        return replace(finding, status=FindingStatus.INCONCLUSIVE, brief=Reason.READS_UNDECIDED)
     if violated and verdict.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
         return replace(finding, brief=Reason.STALE_READS if verdict.stale else Reason.NOT_LINEARIZABLE)
     if verdict.conclusive and not verdict.unexplained:

@@ -26,7 +26,8 @@ from confman_tui.clients.errors import (
     UnknownSystemError,
     UnreachableError,
 )
-from confman_tui.core.errors import ClusterError
+from confman_tui.core.errors import ClusterError, ConfmanTuiError
+from confman_tui.core.event_loop import start_task
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, HttpRequest, System
 from confman_tui.systems.signs import Signs, signs_of
@@ -86,7 +87,10 @@ async def _probe_nodes(
     """Probe all nodes at once. Return the version of the first that runs this system, or None."""
     access = Access(SYSTEMS.reference_to(system))
     async with ClusterClient("", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access) as client:
-        probes = [asyncio.create_task(_probe_node(client, node, is_only_candidate)) for node in nodes]
+        probes = [
+            start_task(_probe_node(client, node, is_only_candidate), caller_handles=(ConfmanTuiError,))
+            for node in nodes
+        ]
         try:
             return await _first_match(probes, system, mismatches)
         finally:

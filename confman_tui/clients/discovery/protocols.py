@@ -16,7 +16,7 @@ from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S, shows_life
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.systems import ETCD
 from confman_tui.systems.builtin import etcd_health
 from confman_tui.systems.interface import GRPC, HTTP, Access, HttpRequest, StatusError
@@ -42,7 +42,7 @@ class _NotServedError(Exception):
 async def etcd_protocols(nodes: Sequence[str], tls: ssl.SSLContext | None) -> EtcdProtocolSupport:
     """Probe the endpoints in parallel. Once one responds as etcd, the others get only 0.3 s more."""
     served = EtcdProtocolSupport()
-    pending = {asyncio.create_task(_record_endpoint_protocols(node, tls, served)) for node in nodes}
+    pending = {start_task(_record_endpoint_protocols(node, tls, served)) for node in nodes}
     try:
         while pending and served.version is None:
             _, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)

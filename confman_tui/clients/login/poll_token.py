@@ -24,7 +24,7 @@ from confman_tui.clients.login.sender import LoginSender
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.systems.interface import HttpRequest, Meaning
 from confman_tui.systems.signs import signs_of
 
@@ -87,7 +87,7 @@ class PollToken:
         if not needs_login or self._clock() < self._last_login_at + MIN_LOGIN_INTERVAL_S:
             return Renewal.DENIED
         if self._login is None or self._login.done():
-            self._login = asyncio.create_task(self._log_in(), name=f"login at {self._node}")
+            self._login = start_task(self._log_in(), name=f"login at {self._node}")
         await asyncio.wait([self._login], timeout=LOGIN_WAIT_S if self._leader_check else None)
         renewal = self._login.result() if self._login.done() else Renewal.TIMED_OUT
         if self.headers != self._credentials.headers:

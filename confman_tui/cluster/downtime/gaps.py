@@ -8,6 +8,7 @@ A gap between acknowledgements is downtime if it exceeds both 300 ms and 3 times
 
 Without a leader, 300 ms are enough however slow the cluster usually is. Idle time is not downtime: a gap then begins at
 the next attempt or, if the leader was lost meanwhile, at the last poll that showed that leader.
+Nor is this program's own stall: only the rest of a gap counts, and is a lower bound.
 """
 
 from __future__ import annotations
@@ -30,6 +31,7 @@ from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AttemptSummary
 from confman_tui.cluster.downtime.usual_writes import longest_normal_gap_s, usual_latency
 from confman_tui.cluster.downtime.write_record import IDLE_S, WriteRecord
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.core.periods import covered_s
 from confman_tui.core.silence import MIN_DOWNTIME_S
 
 
@@ -165,6 +167,11 @@ class _GapAnalysis:
             start_bounds=bounds.start,
             end_bounds=bounds.end,
         )
+        if unobserved_s := covered_s(self._record.own_stalls, *(sum(edge) / 2 for edge in (bounds.start, bounds.end))):
+            observed_s = max(0.0, bounds.likely_s - unobserved_s)
+            end_bounds = (bounds.end[0] - unobserved_s, bounds.end[1] - unobserved_s)
+            window = replace(window, likely_s=observed_s, end_bounds=end_bounds, unobserved_s=unobserved_s)
+            is_downtime = is_downtime and observed_s > self._longest_normal_gap_s
         return Gap(window, is_downtime, acked_at)
 
     def _bounds_without_leader(
@@ -209,7 +216,8 @@ class _GapAnalysis:
             uncertainty_s=gap_start.latest - start,
             intended=sum(attempt.writes for attempt in attempts),
             end_bounds=None if is_open else (busy_until, busy_until),
+            unobserved_s=covered_s(self._record.own_stalls, start, until),
         )
         next_ack_at = inf if self._ack is None else self._ack[0]
-        is_downtime = until - start > self._longest_normal_gap_s and has_evidence
+        is_downtime = until - start - window.unobserved_s > self._longest_normal_gap_s and has_evidence
         return Gap(window, is_downtime, next_ack_at, is_open)

@@ -9,6 +9,7 @@ from operator import itemgetter, sub
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AckSummary, AttemptSummary, Slots, split_by_slot
+from confman_tui.core.periods import Period
 
 IDLE_S = 5.0
 """A time this long without a write in flight (or the downtime threshold, if longer) is idle, not downtime."""
@@ -28,6 +29,8 @@ class WriteRecord:
         """A write whose end is not reported within this time, as with a lost worker, is no longer in flight."""
         self.complete_since = -inf
         """The gaps that began earlier are no longer recorded in full."""
+        self.own_stalls: list[Period] = []
+        """When this program did not follow the cluster. Writes then fail or wait even if others are served."""
         self._attempts = Slots[AttemptSummary]()
         """The ended writes, except those acknowledged within a slot's time: such a write can't have waited in a gap."""
         self._in_flight: set[float] = set()
@@ -37,6 +40,10 @@ class WriteRecord:
 
     def set_request_timeout(self, timeout_s: float) -> None:
         self.longest_write_s = max(IDLE_S, 2 * timeout_s)
+
+    def record_own_stall(self, period: Period) -> None:
+        self.own_stalls = [stall for stall in (*self.own_stalls, period) if stall[1] > self.complete_since]
+        self._changed_since = min(self._changed_since, period[0])
 
     def record_starts(self, sent_times: Sequence[float]) -> None:
         self._in_flight.update(sent_times)

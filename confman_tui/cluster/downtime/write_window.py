@@ -111,6 +111,8 @@ class WriteWindow:
     is when the attempts ceased, if they have. Early versions recorded neither."""
     parts: tuple[DowntimePart, ...] = ()
     """Its causes in their order, while ``reason`` describes only how it ended. Empty if they are not known."""
+    unobserved_s: float = 0.0
+    """This program's own stall, which is left out of `seconds` and ``end_bounds``. These are then lower bounds."""
 
     def began_under_load(self, stopped_at: float) -> bool:
         """Return False if this is only the wait for the last responses of a load that stopped at this time: it began

@@ -18,7 +18,6 @@ import shlex
 import signal
 import subprocess
 import sys
-import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from pathlib import Path
@@ -27,8 +26,10 @@ from typing import IO, TYPE_CHECKING, Any, cast
 
 import confman_tui
 from confman_tui.core.child_process import pipes
+from confman_tui.core.child_process.error_pipe import ERROR_PIPE_VARIABLE, error_pipe
 from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.core.machine.local_limits import LocalLimit
+from confman_tui.core.supervision import start_thread
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
@@ -100,13 +101,19 @@ def start(
     own_session: bool = False,
     inherit: Sequence[int] = (),
     command: Sequence[str] | None = None,
+    is_supervised: bool = True,
 ) -> ChildProcess:
     """Start ``python -P -m MODULE PID ARGUMENTS`` with this program's pid, from any thread. Raises OSError.
 
     The module must call `inside.end_with_program` first. Every user of the machine can read ``arguments``, so secrets
     must go through the pipe. ``output`` is a descriptor for stdout and stderr; with None, stdout is a pipe and stderr
     is dropped. ``inherit`` lists further descriptors to pass on. Tests replace the whole command line with ``command``.
+    A module that ``is_supervised`` must also call `error_pipe.pass_errors_to_program`.
     """
+    environment = child_environment()
+    if is_supervised:
+        inherit = (*inherit, error_pipe())
+        environment[ERROR_PIPE_VARIABLE] = str(inherit[-1])
     make = functools.partial(
         ChildProcess,
         # -P: a module in the working directory must not replace one of this program's
@@ -118,7 +125,7 @@ def start(
         start_new_session=own_session,
         process_group=None if own_session else 0,
         pass_fds=inherit,
-        env=child_environment(),
+        env=environment,
     )
     try:
         return _starting_thread().start(make)
@@ -157,7 +164,7 @@ class _StartingThread:
 
     def __init__(self) -> None:
         self._requests: SimpleQueue[tuple[Callable[[], ChildProcess], Future[ChildProcess]]] = SimpleQueue()
-        threading.Thread(target=self._serve_start_requests, name="child-starter", daemon=True).start()
+        start_thread(self._serve_start_requests, name="child-starter")
 
     def start(self, spawn: Callable[[], ChildProcess]) -> ChildProcess:
         future: Future[ChildProcess] = Future()

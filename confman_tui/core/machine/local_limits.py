@@ -11,7 +11,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_USAGE, ExitReason
-from confman_tui.core.secret import hide_in_message
+from confman_tui.core.supervision import ChildError, start_thread
 
 _MAX_CHAINED_EXCEPTIONS = 50
 
@@ -88,9 +88,7 @@ def check_can_start_threads(count: int) -> None:
     over, started = threading.Event(), []
     try:
         for _ in range(count):
-            thread = threading.Thread(target=over.wait, daemon=True)
-            thread.start()
-            started.append(thread)
+            started.append(start_thread(over.wait, name="spare"))
     finally:
         over.set()
         for thread in started:
@@ -100,12 +98,19 @@ def check_can_start_threads(count: int) -> None:
 def exit_reason_of(error: BaseException, folder: Path | None = None) -> ExitReason:
     """Return the exit reason for an unexpected error: a local limit, or else our own bug, whose traceback is saved
     in ``folder`` or the state folder."""
+    if (reason := exit_reason_of_limit(error)) is not None:
+        return reason
+    from confman_tui.core.traceback_file import error_summary, report_bug  # slow to import and rarely needed
+
+    return ExitReason(EXIT_CRASH, f"internal error ({error_summary(error)}): {report_bug(error, folder)}")
+
+
+def exit_reason_of_limit(error: BaseException) -> ExitReason | None:
+    if isinstance(error, ChildError):
+        return error.reason
     if isinstance(error, OSError) and error.errno == errno.ENOSPC:
         return ExitReason(EXIT_USAGE, f"this machine's disk is full: {error}")
     limit = local_limit_of(error)
     if limit is not None and limit in _HOW_TO_RAISE_LIMIT:
         return ExitReason(EXIT_USAGE, f"this machine can't run it ({limit}): raise {_HOW_TO_RAISE_LIMIT[limit]}")
-    from confman_tui.core.traceback_file import report_bug  # slow to import and rarely needed
-
-    what = hide_in_message(f"{type(error).__name__}: {error}")
-    return ExitReason(EXIT_CRASH, f"internal error ({what}): {report_bug(error, folder)}")
+    return None

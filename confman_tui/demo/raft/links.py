@@ -17,7 +17,7 @@ from typing import Any, cast
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
-from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.event_loop import sleep_or_until_set, start_task
 from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.node_contract import Heal, Isolate, NodeCommand, Partition
 from confman_tui.demo.raft.impairment import Impairment
@@ -114,7 +114,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._server = await loop.create_unix_server(self._accept, SOCKET_NAME)
         for name in self.peers:
             self._reconnect_events[name] = asyncio.Event()
-            self._tasks.append(asyncio.create_task(self._keep_connected(name)))
+            self._tasks.append(start_task(self._keep_connected(name)))
 
     def destroy(self) -> None:
         for task in self._tasks:
@@ -172,7 +172,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     async def _serve_link(
         self, name: str, node: Node, connection: _FramedConnection, handshake_done: asyncio.Event, lost: asyncio.Event
     ) -> None:
-        waiting = [asyncio.create_task(handshake_done.wait()), asyncio.create_task(lost.wait())]
+        waiting = [start_task(handshake_done.wait()), start_task(lost.wait())]
         try:
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
             if handshake_done.is_set() and not lost.is_set() and name not in self._blocked_peers:

@@ -23,6 +23,7 @@ from confman_tui.core import event_loop
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.machine.disk import DamagedError
+from confman_tui.core.supervision import add_supervisor, take_unexpected
 from confman_tui.demo.node_contract import NodeCommand, NodeOptions
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.server.api import Api
@@ -63,7 +64,14 @@ def run(options: NodeOptions) -> int:
     except OSError as error:
         log.error("can't listen on %s: %s", options.nodes[options.name], error.strerror)
         return EXIT_PORT_TAKEN if error.errno == errno.EADDRINUSE else 1
+    add_supervisor(_log_unexpected_errors)
     return event_loop.run(_serve(options, listening))
+
+
+def _log_unexpected_errors() -> None:
+    """A node is the system under test, so its errors go to its log."""
+    for error in take_unexpected():
+        log.error("a task or callback failed", exc_info=error)
 
 
 def _acquire_folder_lock(fd: int) -> bool:

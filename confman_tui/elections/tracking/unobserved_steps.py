@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from math import inf
 
-from confman_tui.cluster.unobserved import Blindness, UnobservedTime
+from confman_tui.cluster.unobserved import Blindness, UnobservedTime, own_stalls_among
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.tracking.cause import CauseDiagnosis
 
@@ -19,6 +19,7 @@ def without_unobserved_steps(
 ) -> Election:
     """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
     fault explains the election, and also nodes that don't respond. So does a ``first_failure``, which was observed."""
+    election = _without_unobserved_downtime(election, unobserved)
     steps: dict[str, float | None] = {step: getattr(election, step) for step in _ELECTION_STEPS}
     end = election.origin + max(filter(None, steps.values()), default=0.0)
     gaps = unobserved.of_cluster(election.origin - _CAUSE_LOOK_BACK_S, end)
@@ -33,3 +34,17 @@ def without_unobserved_steps(
         return election
     found = first_failure or CauseDiagnosis(ElectionCause.UNKNOWN, gaps[-1].cause_text)
     return replace(election, cause=found.cause, evidence=found.evidence, transfer=False)
+
+
+def _without_unobserved_downtime(election: Election, unobserved: UnobservedTime) -> Election:
+    """While this program stalls, its writes don't find the new leader."""
+    if not own_stalls_among(unobserved.of_cluster(election.origin, election.origin + (election.first_write_s or 0.0))):
+        return election
+    return replace(
+        election,
+        first_write_s=None,
+        without_writes_s=None,
+        write_uncertainty_s=0.0,
+        recover90_s=None,
+        writes_missed=None,
+    )

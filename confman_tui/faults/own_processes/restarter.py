@@ -14,6 +14,7 @@ from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
 from confman_tui.core.machine.processes import exists, identity_of, still_runs
+from confman_tui.core.supervision import start_thread
 from confman_tui.faults.local_process import accepts_connections
 from confman_tui.faults.own_processes.recording import check_startable, find_twin, record_start
 from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome, StartRecord
@@ -90,9 +91,7 @@ class Restarter:
         record = self._records[node]
         assert isinstance(record, StartRecord)
         command = FaultCommand(f"{printable_line(Path(os.fsdecode(record.program)).name)}, as it ran before")
-        thread = threading.Thread(target=self._run, args=(node, record, command), name=f"start of {node}", daemon=True)
-        self._starts.append(thread)
-        thread.start()
+        self._starts.append(start_thread(self._run, node, record, command, name=f"start of {node}"))
         return command
 
     def take_started(self) -> list[StartedProcess]:
@@ -132,7 +131,7 @@ class Restarter:
 
 def _run_starter(record: StartRecord) -> StartOutcome:
     try:
-        starter = start(STARTER_MODULE, own_session=True)
+        starter = start(STARTER_MODULE, own_session=True, is_supervised=False)
     except OSError as error:
         return StartOutcome(problem=str(error.strerror))
     try:

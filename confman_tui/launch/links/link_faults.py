@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, ExitReason, UsageError
 from confman_tui.core.link_impairment import Impair
+from confman_tui.core.supervision import ChildError, report_unexpected
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.links.link_states import RelayPlan
@@ -45,13 +46,17 @@ class RelayedCluster(ProcessCluster):
             self._links = None
 
     def _note_exits(self) -> list[EndedNode]:
-        """Report the relay's exit for every node, because it cuts all links."""
-        if self._links is None or self._links.relay.poll() is None or self._relay_end_reported:
-            return super()._note_exits()
-        self._relay_end_reported = True
-        status = self._links.relay.exit_status_text()
-        why = f"is cut off because the {self.title}'s relay has ended ({status}); start the program again"
-        return [EndedNode(url, "relay ended", f"{self._name_of(url)} {why}", f"{url} {why}") for url in self.urls]
+        """End the session if the relay has exited. That cuts all links, for which the nodes are not to blame."""
+        if self._links is not None and self._links.relay.poll() is not None and not self._relay_end_reported:
+            self._relay_end_reported = True
+            status = self._links.relay.exit_status_text()
+            text = f"the nodes are cut off because our relay between them has ended ({status}); start the program again"
+            report_unexpected(ChildError(text, "", ExitReason(EXIT_INCONCLUSIVE, text)))
+        return super()._note_exits()
+
+    def is_relay_stopped(self) -> bool:
+        links = self._links
+        return links is not None and links.is_stopped()
 
     def check_links(self, *nodes: str) -> None:
         self._links_that_carry(*nodes)

@@ -10,8 +10,10 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.core import event_loop
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, STDOUT, allow_many_open_files, end_with_program
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
+from confman_tui.core.event_loop import start_task
 from confman_tui.launch.links.link_states import Entrance, LinkStates, RelayPlan
 from confman_tui.launch.links.relayed_connection import NO_NODE, RelayedConnection
 from confman_tui.launch.links.socks import SocksHandshake
@@ -63,7 +65,7 @@ class Relay:
     def _accept(self, entrance: Entrance) -> asyncio.Protocol:
         connection = RelayedConnection(self, entrance.caller, entrance.callee, entrance.target)
         if entrance.caller is None and (self._lookup is None or self._lookup.done()):
-            self._lookup = asyncio.create_task(self._find_callers())
+            self._lookup = start_task(self._find_callers())
         return connection.near
 
     async def _find_callers(self) -> None:
@@ -101,6 +103,7 @@ async def _serve(folder: Path, plan: RelayPlan) -> None:
 
 def main() -> None:
     (folder,) = end_with_program()
+    pass_errors_to_program()
     allow_many_open_files()
     os.chdir(folder)  # a socket's path may have only about a hundred characters
     event_loop.run(_serve(Path(folder), receive(STDIN, RelayPlan)))

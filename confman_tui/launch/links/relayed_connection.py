@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Protocol, cast
 
+from confman_tui.core.event_loop import start_task
 from confman_tui.launch.links.link_states import Address, LinkStates
 from confman_tui.launch.ports import HOST
 
@@ -89,7 +90,7 @@ class RelayedConnection:
             self._network.seen_nodes.update((caller, callee))
         # A partition drops the SYN. A server that had accepted would wait for the silent caller's handshake.
         if self._dialing is None and not self.is_blocked and self.near.transport is not None:
-            self._dialing = asyncio.create_task(self._dial())
+            self._dialing = start_task(self._dial())
         self.near.forward()
         self._far.forward()
 

@@ -7,6 +7,8 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+import psutil
+
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import start
 from confman_tui.faults.control import FaultRefusedError
@@ -64,6 +66,11 @@ class RelayedLinks:
         self._extra_delay_s.pop(node, None)
         self._cut_pairs = {pair for pair in self._cut_pairs if pair[0] != node}
         self._update_relay()
+
+    def is_stopped(self) -> bool:
+        with suppress(psutil.Error):
+            return psutil.Process(self.relay.pid).status() in (psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP)
+        return False
 
     def close(self) -> None:
         self.relay.end(0.0)

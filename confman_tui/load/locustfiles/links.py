@@ -15,6 +15,7 @@ from gevent.lock import Semaphore
 from gevent.queue import Queue
 from locust import rpc
 
+from confman_tui.load.greenlets import spawn_beside_locustfile
 from confman_tui.load.locustfiles import protocol
 
 Message: Any = rpc.Message
@@ -29,7 +30,7 @@ class _Link:
 
     def send(self, message: Any) -> None:
         """Send from another greenlet: Locust kills its own, which would leave half a message."""
-        gevent.spawn(self._send_whole, message.serialize()).join()
+        spawn_beside_locustfile(self._send_whole, message.serialize()).join()
 
     def _send_whole(self, data: bytes) -> None:
         with self._send_lock, contextlib.suppress(OSError):  # the main process reports a process that has ended
@@ -43,7 +44,7 @@ class MasterLinks:
         self._links = [_Link(fd) for fd in fds]
         self._link_by_worker: dict[str, _Link] = {}
         self._inbox: Any = Queue()
-        self._readers = [gevent.spawn(self._read, link) for link in self._links]
+        self._readers = [spawn_beside_locustfile(self._read, link) for link in self._links]
 
     def admit_workers(self) -> None:
         """Let the workers connect. Call this once the master's ``init`` listeners have registered their handlers."""

@@ -21,11 +21,13 @@ from gevent.event import Event
 from gevent.lock import Semaphore
 from locust.runners import STATE_CLEANUP
 
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import EXIT_ORPHANED
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide, hide_in_own_text, remember
 from confman_tui.core.text.secret_forms import remember_inherited, secrets_in_command
+from confman_tui.load.greenlets import spawn_beside_locustfile
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles import listeners, loader, protocol
 from confman_tui.load.locustfiles.links import MasterLinks, WorkerLink
@@ -198,8 +200,8 @@ class LocustfileWorker:
             self._to_master.run_began.set()
         for text in remarks:
             self._send(RemarkReport(text))
-        gevent.spawn(self._handle_messages)
-        self._ticker = gevent.spawn(self._tick_to_end, start.ends - offset_s)
+        spawn_beside_locustfile(self._handle_messages)
+        self._ticker = spawn_beside_locustfile(self._tick_to_end, start.ends - offset_s)
 
     def _on_spawning_complete(self, **_: Any) -> None:
         if self._environment.reset_stats:  # Locust has just reset its statistics, and we follow
@@ -284,5 +286,6 @@ class LocustfileWorker:
 
 def main(socket_fd: int) -> None:
     os.set_inheritable(socket_fd, False)
+    pass_errors_to_program(of_main_thread=False)  # that also runs the user's code
     sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")  # type: ignore[union-attr]
     LocustfileWorker(gevent.socket.socket(fileno=socket_fd)).run()

@@ -7,24 +7,26 @@ import contextlib
 import logging
 import os
 import sys
-import threading
 from pathlib import Path
 
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, end_with_program
 from confman_tui.core.child_process.pipes import receive
+from confman_tui.core.supervision import start_thread
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 
 
 def main() -> int:
     (log,) = end_with_program()
+    pass_errors_to_program()
     remember_inherited(os.environ)
     try:
         options = receive(STDIN, WorkerConfig)
     except EOFError:
         return EXIT_ORPHANED
     # on its own thread, since the hub may be busy with the load
-    threading.Thread(target=_exit_when_stdin_closes, args=(Path(log),), name="end-with-input", daemon=True).start()
+    start_thread(_exit_when_stdin_closes, Path(log), name="end-with-input")
     logging.basicConfig(level=logging.WARNING, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     from confman_tui.load.locust_support.locust_setup import prepare_locust
 

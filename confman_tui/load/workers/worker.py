@@ -16,6 +16,8 @@ from locust.stats import RequestStats
 
 from confman_tui.core.clock import now
 from confman_tui.core.signals import is_new_request, schedule_forced_exit, unignored_exit_signals
+from confman_tui.core.supervision import add_supervisor
+from confman_tui.load.greenlets import supervise_hub
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES, new_environment
@@ -46,6 +48,7 @@ def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = la
         socket.getaddrinfo(options.host, options.port, proto=socket.IPPROTO_TCP)
     except OSError:
         raise NoMasterError(f"the master's host '{options.host}' is not known") from None
+    supervise_hub()
     environment = _make_locust_environment()
     runner: LocustWorker | None = None
     signals: list[Any] = []
@@ -95,6 +98,8 @@ def _run_until_exit(environment: Any, runner: LocustWorker, options: WorkerConfi
         lambda client_id, timestamp, **_: setattr(runner, "last_message_at", now())
     )
     runner.print_status(f"joined the master at {format_host_port(options.host, options.port)} as {options.name}")
+    if options.anchor is None:  # a local worker's errors end the program instead
+        add_supervisor(lambda: runner.request_exit("an internal error occurred"))
     runner.greenlet.spawn(runner.sync_clock)
     asked_to_quit = gevent.spawn(runner.greenlet.join)
     gevent.wait([asked_to_quit, runner.exit_requested], count=1)

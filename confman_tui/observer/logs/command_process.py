@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from confman_tui.core.clock import Clock
+from confman_tui.core.supervision import start_thread
 
 MAX_BYTES_PER_S = 4 * 1024 * 1024
 MAX_LINES_PER_S = 20_000
@@ -66,8 +67,7 @@ class CommandProcess:
             raise
         with suppress(OSError):
             os.setpriority(os.PRIO_PGRP, self._process.pid, _NICENESS)
-        self._thread = threading.Thread(target=self._read_until_exit, name="log command", daemon=True)
-        self._thread.start()
+        self._thread = start_thread(self._read_until_exit, name="log command")
 
     @property
     def exit_code(self) -> int | None:

@@ -120,7 +120,7 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
         return ""
     seconds = sum(outage.seconds for outage in outages)
     margin = sum(outage.uncertainty_s for outage in outages)
-    text = format_number(duration(seconds, margin, unfinished=any(outage.lasting for outage in outages)))
+    text = format_number(duration(seconds, margin, unfinished=any(outage.is_lower_bound for outage in outages)))
     if len(outages) > 1:
         events = len(downtime_events(outages))
         text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"

@@ -195,7 +195,7 @@ def series_page(series: RunSeries) -> ResultPage:
         one_line(series.title, 120),
         series_headline(series),
         **_shared_fields(remarks, sections, series.results, _series_caveats(series, steps)),
-        repeat_commands=_repeat_commands(series.results),
+        repeat_commands=_repeat_commands([series] if series.capacity is not None else series.results),
         events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
     )
@@ -208,7 +208,7 @@ def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult
     return caveats + [f"{where}: {text}" for where, result in steps if (text := node_timings_note(result))]
 
 
-def _repeat_commands(results: Iterable[ScenarioResult | DrillEnded]) -> tuple[str, ...]:
+def _repeat_commands(results: Iterable[ScenarioResult | DrillEnded | RunSeries]) -> tuple[str, ...]:
     """Return the command of each result that has failed by more than an interruption."""
     failed: list[ScenarioResult] = []
     for result in results:

@@ -7,6 +7,7 @@ import os
 import sys
 from collections.abc import Iterator
 from functools import partial
+from itertools import chain
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -23,10 +24,11 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import READ_BACK, Kind, Operation
 from confman_tui.presentation.building.headline import badge_of, subject_of
 from confman_tui.presentation.building.remarks import finding_remarks
-from confman_tui.presentation.page import Headline
+from confman_tui.presentation.page import Badge, Headline
 from confman_tui.presentation.renderers.plain_text import head_lines, remark_lines
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.formatting import one_line
+from confman_tui.results.reasons.statements import RunDidNotPass
 from confman_tui.results.related_runs import PARENT_KINDS
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
@@ -35,8 +37,9 @@ from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.history_file import read_history
 from confman_tui.storage.files.output_folder import os_error_text, replacing
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.storage.saved_checks import check_saved, saved_node_names
+from confman_tui.storage.saved_checks import RUN_CHECK, check_saved, saved_node_names
 from confman_tui.wording.finding_text import worded
+from confman_tui.wording.of_messages import run_itself_text
 
 _STDIO_ARGUMENT = "-"
 _JSON_SAFE_MASK = (1 << 53) - 1
@@ -63,12 +66,21 @@ def _check_text(checked: dict[str, list[Finding]], names: dict[str, NodeNames], 
     """Return the verdict with the number of checks, and then the findings of each run or file."""
     terminal = terminal_of(sys.stdout) or PLAIN
     width = min(terminal.width, MAX_TABLE_WIDTH)
-    checks = counted(sum(map(len, checked.values())), "check")
-    lines = [*head_lines(Headline(badge_of(verdict), subject_of(verdict, checks)), width), []]
+    lines = [*head_lines(_headline([*chain.from_iterable(checked.values())], verdict), width), []]
     for name, findings in checked.items():
         remarks = finding_remarks(findings, names.get(name, NO_NAMES))
         lines += [[(one_line(name, 300), "plain")], *remark_lines(remarks, width)]
     return terminal.render(lines)
+
+
+def _headline(findings: list[Finding], verdict: Verdict) -> Headline:
+    checks = [finding.check for finding in findings if finding.check != RUN_CHECK]
+    notes = (RunDidNotPass.read(finding.statements[0]) for finding in findings if finding.check == RUN_CHECK)
+    note = next(notes, None)
+    if note is None or verdict.exit_code:
+        return Headline(badge_of(verdict), subject_of(verdict, counted(len(checks), "check")))
+    passed = f"checked again without a failure: {', '.join(dict.fromkeys(checks))}"
+    return Headline(Badge("▲", run_itself_text(note.exit_code), "warn"), passed)
 
 
 def _check_run_or_file(argument: str, store: RunStore) -> tuple[dict[str, list[Finding]], dict[str, NodeNames]]:

@@ -207,6 +207,6 @@ def _downtime_span(outage: Outage, origin: float, end: float, name_of: NodeNamer
         start_s,
         end_s,
         "no-writes",
-        format_number(duration(outage.seconds, unfinished=outage.lasting)),
+        format_number(duration(outage.seconds, unfinished=outage.is_lower_bound)),
         one_line(outage_text(outage, name_of), 200),
     )

@@ -61,7 +61,7 @@ def notes_on_run(run_id: str, result: ScenarioResult) -> Iterator[ComparisonNote
         yield note(text, text)
     elif result.outages:
         longest = max(result.outages, key=lambda outage: outage.seconds)
-        length = f"at least {seconds(longest.seconds)}" if longest.lasting else seconds(longest.seconds)
+        length = f"at least {seconds(longest.seconds)}" if longest.is_lower_bound else seconds(longest.seconds)
         text = f"write downtime of {length} without an election"
         yield note(text, "write downtime without an election", NoteRank.MINOR)
 

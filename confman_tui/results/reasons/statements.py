@@ -252,6 +252,14 @@ class NotCheckedAgain(Quote, frozen=True):
     kind = "not_checked_again"
 
 
+class RunDidNotPass(Note, frozen=True):
+    """Says beside the repeated checks that the run has failed for a reason that is none of them."""
+
+    kind = "run_did_not_pass"
+    exit_code: int
+    why: str
+
+
 class NodeDataKept(Note, frozen=True):
     kind = "node_data_kept"
     path: str

@@ -30,7 +30,7 @@ _OPTIONAL_VERIFICATION_COUNT_FIELDS = (
 """Counts that may be missing in documents of early versions."""
 _READ_CHECK_COUNT_FIELDS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
-    *("read_your_writes_broken", "monotonic_broken", "wrong"),
+    *("read_your_writes_broken", "monotonic_broken", "wrong", "unobserved_s"),
 )
 _JOINED_FIELDS = ("elections", "returns", "membership_changes", "outages", "unobserved", "unobserved_writes_s")
 """The fields in which the parent of repeats has the items of them all."""

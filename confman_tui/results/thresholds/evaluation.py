@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.cluster.unobserved import own_stalls_among
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
 from confman_tui.elections.write_downtime import unproven_downtime
@@ -126,9 +127,7 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     if family is MetricFamily.STALE_READS:
         return check_value(threshold, *_stale_reads_value(threshold, result.reads_verdict))
     if family is MetricFamily.CLIENT_STALL:
-        stall_s = outcome.client_stall_s if outcome.requests else None
-        checked = check_value(threshold, stall_s, "client stall was not measured")
-        return as_lower_bound(threshold, checked, lower_bounds.of_client_stall(result))
+        return _check_client_stall(threshold, result)
     if family is MetricFamily.ELECTIONS:
         return check_elections(threshold, result.elections, result.missed_elections)
     if family is MetricFamily.WRITE_DOWNTIME:
@@ -136,6 +135,15 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
     value = threshold_value(threshold, requests, not_started=outcome.not_started, late_s=outcome.schedule_lag_s)
     return check_value(threshold, value, _missing_value_reason(threshold, requests))
+
+
+def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
+    stall_s = result.outcome.client_stall_s if result.outcome.requests else None
+    checked = check_value(threshold, stall_s, "client stall was not measured")
+    own_stall_s = sum(end - start for start, end in own_stalls_among(result.unobserved))
+    if stall_s is not None and checked.failed and threshold.passes(max(0.0, stall_s - own_stall_s)):
+        return replace(checked, state=ThresholdState.INCONCLUSIVE, why=lower_bounds.NOT_ALWAYS_OBSERVED)
+    return as_lower_bound(threshold, checked, lower_bounds.of_client_stall(result))
 
 
 def check_elections(threshold: Threshold, elections: Sequence[Election], missed: int | None) -> ThresholdOutcome:

@@ -134,7 +134,7 @@ def _outage_statement(outage: Outage) -> Statement:
     statement = OutageBetweenRuns(
         downtime_s=outage.seconds,
         uncertainty_s=outage.uncertainty_s,
-        is_lasting=outage.lasting,
+        is_lasting=outage.is_lower_bound,
         cause=outage.why,
         fault=None,
     )

@@ -129,7 +129,8 @@ def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_na
 
 
 def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
-    text = f"write downtime {format_number(duration(outage.seconds, outage.uncertainty_s, unfinished=outage.lasting))}"
+    length = duration(outage.seconds, outage.uncertainty_s, unfinished=outage.is_lower_bound)
+    text = f"write downtime {format_number(length)}"
     text += ", until the end of the run" if outage.lasting else ""
     if (diagnosis := outage.own_diagnosis) is not None:
         text = "; ".join(filter(None, (text, outage.why)))

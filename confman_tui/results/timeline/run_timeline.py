@@ -278,10 +278,11 @@ def _periods_of(track: Track[bool] | None, start: float, end: float) -> list[Per
 
 def _outage_of(window: WriteWindow, now: float) -> Outage:
     """Return the downtime with each edge in the middle of its bounds."""
-    outage = Outage(window.start, 0.0, window.uncertainty_s, reason=window.reason)
+    outage = Outage(window.start, 0.0, window.uncertainty_s, reason=window.reason, unobserved_s=window.unobserved_s)
     if window.end is None or window.seconds is None:
         ceased_at = window.end_bounds[1] if window.end_bounds is not None else now
-        return replace(outage, seconds=max(0.0, min(ceased_at, now) - window.start), lasting=now - ceased_at < IDLE_S)
+        observed_s = min(ceased_at, now) - window.start - window.unobserved_s
+        return replace(outage, seconds=max(0.0, observed_s), lasting=now - ceased_at < IDLE_S)
     if window.start_bounds is None:
         return replace(outage, start=window.end - window.seconds, seconds=window.seconds)
     earliest, latest = window.start_bounds

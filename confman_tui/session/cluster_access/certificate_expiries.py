@@ -7,6 +7,7 @@ import asyncio
 from confman_tui.clients.discovery.certificates import read_expiries
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.clock import Clock
+from confman_tui.core.event_loop import start_task
 from confman_tui.session.monitors.cluster_monitor import Monitor
 
 REFRESH_INTERVAL_S = 600.0
@@ -31,7 +32,7 @@ class ExpiryReader:
         self._next_reading = loop.call_later(max(wait_s, EXPIRED_REFRESH_INTERVAL_S), self._read_again)
 
     def _read_again(self) -> None:
-        self._next_reading = asyncio.create_task(self.read_regularly())
+        self._next_reading = start_task(self.read_regularly())
 
     def stop(self) -> None:
         if self._next_reading is not None:

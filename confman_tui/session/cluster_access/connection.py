@@ -16,6 +16,7 @@ from confman_tui.core import paths
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, Reason
+from confman_tui.core.event_loop import start_task
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.external_nodes import ExternalNodes
@@ -109,6 +110,8 @@ class ClusterConnection(MonitoredCluster):
         """None unless this program runs the nodes."""
         own_name_of = self.monitor.view_machine.names.own_name
         self._own_nodes = OwnNodeMonitor(settings, self.system.facts.name, own_name_of, report, clock, self.start_child)
+        if self.demo is not None:
+            self.monitor.is_relay_stopped = self.demo.is_relay_stopped
         self.node_reader = (self.node_monitor or self._own_nodes).reader
         self.generator_monitor.on_node_pids = self._own_nodes.record_pids
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
@@ -205,7 +208,7 @@ class ClusterConnection(MonitoredCluster):
         """Pause the probe's writes near the storage quota, so that an idle dashboard never fills the database."""
         full = self.dataset.claim.is_held and self.dataset.quota.estimate.free_bytes == 0
         if full and self._pause_probe_task is None:
-            self._pause_probe_task = asyncio.create_task(self.monitor.observer.stop_probe())
+            self._pause_probe_task = start_task(self.monitor.observer.stop_probe())
             text = "the cluster is near its quota: probe writes are paused"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         elif self._pause_probe_task is not None and self.dataset.claim.is_held and not (full or self._stop.is_set()):

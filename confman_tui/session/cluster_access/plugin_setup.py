@@ -10,6 +10,7 @@ from confman_tui.clients.errors import RETRYABLE, NotReplicatedError, Redirected
 from confman_tui.cluster.discovery import BALANCER_PROBES
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.core.event_loop import successes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CLEAN
 from confman_tui.settings.tiers import PROBE_NAMESPACE
@@ -61,7 +62,7 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
 async def _setup_through_balancer(client: ClusterClient, node: str) -> dict[str, str]:
     """Run the read-only setup over several connections, which a load balancer may give to members that serve."""
     tries = (client.run_plugin_method(node, "setup", _detected_options, False) for _ in range(BALANCER_PROBES))
-    return next((one for one in await asyncio.gather(*tries, return_exceptions=True) if isinstance(one, dict)), {})
+    return next((options for options in await successes_of(tries) if isinstance(options, dict)), {})
 
 
 def _detected_options(detected: Mapping[str, object] | None) -> dict[str, str]:

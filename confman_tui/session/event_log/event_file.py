@@ -16,6 +16,7 @@ import msgspec
 
 from confman_tui import __version__
 from confman_tui.core.secret import hide_in_output
+from confman_tui.core.supervision import start_thread
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
 from confman_tui.storage.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
@@ -56,8 +57,7 @@ class EventsWriter:
         self._compressor = _new_gzip_member()
         self._flushes = 0
         self._unwritten_header: bytes = msgspec.json.encode(header) + b"\n"
-        self._thread = threading.Thread(target=self._flush_until_closed, name="events file", daemon=True)
-        self._thread.start()
+        self._thread = start_thread(self._flush_until_closed, name="events file")
 
     def write(self, at: float, event: Event) -> None:
         """Queue an event emitted at ``at``. Any thread may call this, but only one at a time. Never raises."""

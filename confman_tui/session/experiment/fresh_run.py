@@ -11,7 +11,7 @@ from typing import Generic, TypeVar
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.core.errors import Bottleneck, ConfmanTuiError
-from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.event_loop import supervising, threadsafe
 from confman_tui.core.machine.cpu_use import CpuUse, MeanCpuUse
 from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, FullDisk
 from confman_tui.load.metrics.saturation import MIN_DURATION_S
@@ -119,7 +119,13 @@ class FreshRun:
         return chosen_node_names(self.session.settings, self._nodes)
 
     async def take(self) -> None:
-        """Start the cluster, measure, and stop it."""
+        """Start the cluster, measure, and stop it. Raises an internal error only then, to end the whole command."""
+        with supervising(self.session.fail):
+            await self._measure_and_close()
+        if self.session.unexpected_error is not None:
+            raise self.session.unexpected_error
+
+    async def _measure_and_close(self) -> None:
         session = self.session
         try:
             with contextlib.suppress(StoppedError), session.naming_nodes_in_errors():

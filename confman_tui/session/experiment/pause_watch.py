@@ -12,6 +12,7 @@ from typing import NamedTuple, Self
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation
 from confman_tui.core.machine.cpu_use import CpuUse
+from confman_tui.core.supervision import start_thread
 from confman_tui.results.comparison.experiment_model import Disturbance
 
 MIN_PAUSE_S = 0.3
@@ -62,8 +63,7 @@ class PauseWatch:
         if threading.current_thread() is threading.main_thread():
             before = signal.signal(signal.SIGCONT, self._on_continued)
             self._cleanup.callback(signal.signal, signal.SIGCONT, before or signal.SIG_DFL)
-        thread = threading.Thread(target=self._watch, args=(self._read(),), name="pause watch", daemon=True)
-        thread.start()
+        thread = start_thread(self._watch, self._read(), name="pause watch")
         self._cleanup.callback(thread.join)
         return self
 

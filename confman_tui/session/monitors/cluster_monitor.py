@@ -26,12 +26,12 @@ from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.start_advice import start_advice
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
-from confman_tui.cluster.unobserved import Blindness, Unobserved
+from confman_tui.cluster.unobserved import Blindness, Unobserved, own_stalls_among
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock, now, suspended_s
 from confman_tui.core.errors import Bottleneck, ClusterError
-from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, threadsafe
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, start_task, threadsafe
 from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation, run_queue_wait_s
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -153,12 +153,13 @@ class Monitor:
         self._starvation = StarvationWatch(self._observer_wait_s)
         self.machine: Callable[[], CpuUse | None] = lambda: None
         """Returns who has used this machine's CPU lately."""
+        self.is_relay_stopped: Callable[[], bool] = lambda: False
         self.observer = Observer(
             options,
             self.recorder,
             write_times,
             self._on_poll,
-            on_trouble=self._emit_warning,
+            on_trouble=self._on_observer_ended,
             on_mode=self._on_polling_mode,
             clock=clock,
             on_register=self._on_register_operation,
@@ -184,8 +185,8 @@ class Monitor:
         """Start polling, but not the write probe. Raises ClusterError if the polling process can't be started."""
         await self.observer.start()
         self._tasks = [
-            asyncio.create_task(self._drain_forever(), name="drain"),
-            asyncio.create_task(self._measure_loop_lag_forever(), name="lag"),
+            start_task(self._drain_forever(), name="drain"),
+            start_task(self._measure_loop_lag_forever(), name="lag"),
         ]
 
     async def stop(self) -> None:
@@ -208,6 +209,10 @@ class Monitor:
 
     def _emit_warning(self, text: str) -> None:
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+
+    def _on_observer_ended(self, text: str) -> None:
+        self.observation.record_observer_end()
+        self._emit_warning(text)
 
     def _on_polling_mode(self, fast: bool, at: float, reason: str) -> None:
         if fast:
@@ -430,6 +435,8 @@ class Monitor:
         return cause_of_starvation(self.machine()) if self._starvation.was_starved(seconds) else Bottleneck.NOT_RECORDED
 
     def _report_unobserved(self, intervals: list[Unobserved]) -> None:
+        for period in own_stalls_among(intervals):
+            self.recorder.stream.record.record_own_stall(period)
         for interval in intervals:
             self._emit(TimeNotObserved(interval))
             self.listener.on_unobserved(interval)
@@ -465,6 +472,7 @@ class Monitor:
             wait_s = QUIET_RUN_DRAIN_INTERVAL_S if self._is_undisturbed_run() else DRAIN_INTERVAL_S
             await sleep_or_until_set(wait_s, self._fast_polling_began)
             self._fast_polling_began.clear()
+            self._report_unobserved(self.observation.record_relay(self._clock(), is_stopped=self.is_relay_stopped()))
             self.drain_writes()
 
     async def _measure_loop_lag_forever(self) -> None:

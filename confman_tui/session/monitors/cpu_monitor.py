@@ -16,7 +16,7 @@ from typing import TypeVar
 import psutil
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
+from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, start_task
 from confman_tui.core.machine.core_load import CoreLoad, CoreMeter
 from confman_tui.core.machine.cores import affinity
 from confman_tui.core.machine.cpu_use import CpuUse
@@ -248,7 +248,7 @@ class GeneratorMonitor:
 
     def start(self) -> None:
         self._reading_schedule_start = self._clock()
-        self._task = asyncio.create_task(self._sample_forever(), name="generator watch")
+        self._task = start_task(self._sample_forever(), name="generator watch")
 
     async def stop(self) -> None:
         await cancel_and_wait([self._task])

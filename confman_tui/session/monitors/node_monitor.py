@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from confman_tui.checks.data_location import full_disk_finding
 from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, full_disk_text
 from confman_tui.faults.unsynced_report import kill_statement, untested_statements
 from confman_tui.history.finding import Finding
@@ -43,7 +43,7 @@ class NodeMonitor:
     async def start(self) -> None:
         """Start monitoring, and wait for the first reading."""
         self._pids = await asyncio.to_thread(lambda: dict(self._nodes.pids))
-        self._task = asyncio.create_task(self._watch_processes(), name="node monitor")
+        self._task = start_task(self._watch_processes(), name="node monitor")
         self.reader.update(pids=self._pids)
         self.reader.start(self._nodes.node_folders, self._nodes.marks)
         await self.read_now()

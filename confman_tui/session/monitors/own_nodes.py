@@ -120,6 +120,7 @@ class OwnNodeMonitor:
             self._warn_once("refused", unread_logs_text(refused, full_name))
 
     def _on_sources(self, read: SourcesRead) -> None:
+        self._has_reader_failed = False
         self._read = {source.node: source for source in read.sources}
         for trouble in read.troubles:
             command = shlex.join(redact_secrets(self._command_lines.get(trouble.node, ())))

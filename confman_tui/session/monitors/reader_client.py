@@ -13,6 +13,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.checks.observed import ProcessGaps
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_logs import PolledLeader
 from confman_tui.cluster.states import ClusterView
@@ -21,11 +22,14 @@ from confman_tui.core.child_process.start import ChildProcess, StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.secret import known_secrets
+from confman_tui.observer.client import MIN_RESTART_INTERVAL_S
 from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, ReaderOptions, SourcesRead
 from confman_tui.session.events import Level, NodesSampled, NoticeGiven, RaftEventsLogged, Sink, UnsavedLinesRead
+from confman_tui.session.monitors.report_gaps import ReportGaps
 
 READING_TIMEOUT_S = 5.0
 _END_COMMANDS_WITHIN_S = 2.0
+_LONGEST_SILENCE_S = 3.0
 
 
 class ReaderClient:
@@ -44,24 +48,42 @@ class ReaderClient:
         self._known = ReaderCommand({})
         self._names_from: tuple[Membership | None, dict[str, str]] = (None, {})
         self._request = 0
+        self._gaps = ReportGaps(_LONGEST_SILENCE_S)
+        self._spawned_at = 0.0
+        self._restart_timer: asyncio.TimerHandle | None = None
         self._request_done = asyncio.Event()
 
     def start(self, folders: Mapping[str, Path], marks: Sequence[str], *, follows_output: bool = False) -> None:
         self.was_started = True
+        encoded = {node: os.fsencode(folder) for node, folder in folders.items()}
+        clock_offset_s = self._clock() - time.monotonic()
+        self._options = ReaderOptions(encoded, tuple(marks), known_secrets(), clock_offset_s, follows_output)
+        self._spawn()
+
+    def gaps_between(self, start: float, end: float) -> ProcessGaps:
+        return ProcessGaps("the nodes' memory and logs", self._gaps.between(start, end))
+
+    def _restart(self) -> None:
+        self._options = msgspec.structs.replace(self._options, secrets=known_secrets(), is_restart=True)
+        self._spawn()
+        self.request_reading()
+
+    def _spawn(self) -> None:
+        self._spawned_at = self._clock()
         try:
             process = self._start_child("confman_tui.observer.node_reader")
         except OSError as error:
-            self._report_failure(str(error.strerror))
+            self._report_failure(f"can't be started ({error.strerror})")
             return
         loop = asyncio.get_running_loop()
         pipe = process.message_pipe(loop, NodeReading | EventsRead | SourcesRead, self._on_message, self._on_end)
         self._reader = (process, pipe)
-        encoded = {node: os.fsencode(folder) for node, folder in folders.items()}
-        clock_offset_s = self._clock() - time.monotonic()
-        pipe.send(ReaderOptions(encoded, tuple(marks), known_secrets(), clock_offset_s, follows_output))
+        pipe.send(self._options)
 
     async def stop(self) -> None:
         """End the reader. If it runs log commands, it gets the time to end those first."""
+        if self._restart_timer is not None:
+            self._restart_timer.cancel()
         process = self._disconnect()
         if process is not None and self._known.log_commands:
             await asyncio.to_thread(_end, process, _END_COMMANDS_WITHIN_S)
@@ -110,6 +132,7 @@ class ReaderClient:
                 self._on_reading(message)
 
     def _on_reading(self, reading: NodeReading) -> None:
+        self._gaps.record_report(reading.at)
         if self._saves_lines:
             self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))
         else:
@@ -121,11 +144,14 @@ class ReaderClient:
 
     def _on_end(self) -> None:
         if (process := self._disconnect()) is not None:
-            self._report_failure(process.exit_status_text())
+            self._report_failure(f"ended ({process.exit_status_text()}) and is being restarted")
             _end(process, 0.0)
+            wait_s = max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - self._clock())
+            self._restart_timer = asyncio.get_running_loop().call_later(wait_s, self._restart)
 
-    def _report_failure(self, why: str) -> None:
-        text = f"the nodes' memory, disk space and logs are not recorded: their reader is not running ({why})"
+    def _report_failure(self, what: str) -> None:
+        self._gaps.record_end()
+        text = f"the reader of the nodes' memory, disk space and logs {what}"
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         self.on_failure()
 

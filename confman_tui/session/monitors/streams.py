@@ -17,14 +17,23 @@ from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import StreamSample, client_count_marker
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE, Finish, StreamOptions, StreamReport, UseMembers
+from confman_tui.observer.stream_messages import (
+    REPORT_EVERY_S,
+    STREAM_PROCESS_MODULE,
+    Finish,
+    StreamOptions,
+    StreamReport,
+    UseMembers,
+)
 from confman_tui.results.timeline.cluster_events import StreamsSampled
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.session.monitors.report_gaps import ReportGaps
 from confman_tui.settings.scenarios import WATCHER_OR_LEASE_PER_USER
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import HTTP
@@ -96,6 +105,7 @@ class StreamMonitor:
         self._unrecorded_operations: list[Operation] = []
         self._members: tuple[str, ...] = ()
         self._error = ""
+        self.gaps = ReportGaps(REPORT_EVERY_S + MIN_UNOBSERVED_S)
         self._last_sample = StreamSample(0.0, 0.0)
 
     async def start(self, stop: asyncio.Event) -> bool:
@@ -190,6 +200,8 @@ class StreamMonitor:
     def _on_process_report(self, report: StreamReport) -> None:
         self._record_operations(report.operations)
         self._error = report.error or self._error
+        if report.at is not None:
+            self.gaps.record_report(report.at)
         if report.ready:
             self._ready.set()
         if report.sample is not None:
@@ -214,6 +226,7 @@ class StreamMonitor:
         self._last_sample = sample
 
     def _on_process_exit(self) -> None:
+        self.gaps.record_end()
         self._ended.set()
         self._ready.set()
 

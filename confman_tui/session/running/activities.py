@@ -11,7 +11,7 @@ from typing import Any
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.errors import EXIT_USAGE, ConfmanTuiError, Reason, UsageError
-from confman_tui.core.machine.local_limits import exit_reason_of
+from confman_tui.core.event_loop import start_task
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.history.finding import Finding
 from confman_tui.session.cluster_access.connect_errors import SearchStoppedError
@@ -62,11 +62,9 @@ class _RequestedScenarios:
 
 
 class ActivityRunner:
-    """Runs one activity at a time, and short commands concurrently. Expected errors are shown as notices; the first
-    unexpected exception is stored in `crash`."""
+    """Runs one activity at a time, and short commands concurrently. Expected errors are shown as notices."""
 
     def __init__(self, session: Session, first: Activity) -> None:
-        self.crash: BaseException | None = None
         self.connect_error: ConfmanTuiError | None = None
         """Why the session is offline; None while it connects, and once it has."""
         self._session = session
@@ -74,7 +72,6 @@ class ActivityRunner:
         self._queued = _RequestedScenarios()
         self._replacement: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
-        self._fault_tasks: set[asyncio.Task[None]] = set()
         self._latest_activity = first
         self.begin(first)
 
@@ -99,7 +96,11 @@ class ActivityRunner:
             return
         self._latest_activity = activity
         self.connect_error = None
-        self._task = asyncio.create_task(activity.coroutine_function(self._session), name=activity.name)
+        self._task = start_task(
+            activity.coroutine_function(self._session),
+            name=activity.name,
+            caller_handles=(ConfmanTuiError, StoppedError),
+        )
         self._task.add_done_callback(self._on_activity_done)
 
     def run_or_queue_scenarios(self, names: tuple[str, ...]) -> None:
@@ -191,14 +192,10 @@ class ActivityRunner:
             command(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._session.notice(self._session.error_text(error), Level.WARNING)
-        except Exception as error:
-            self._report_crash(error)
 
     def cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str = "") -> None:
         """Inject a fault in a separate task, which first waits until the nodes are polled at the fast rate."""
-        task = asyncio.create_task(self._cause_fault(kind, node, keep_quorum, peer), name=f"{kind} {node}")
-        self._fault_tasks.add(task)
-        task.add_done_callback(self._fault_tasks.discard)
+        start_task(self._cause_fault(kind, node, keep_quorum, peer), name=f"{kind} {node}")
 
     async def _cause_fault(self, kind: FaultKind, node: str, keep_quorum: bool, peer: str) -> None:
         try:
@@ -230,10 +227,4 @@ class ActivityRunner:
                 session.notice(session.error_text(error), Level.ERROR)
             else:
                 session.report_finding(Finding.of_reason(error.exit_code, Reason.ERROR, str(error)))
-        else:
-            self._report_crash(error)
         session.report_idle()
-
-    def _report_crash(self, error: BaseException) -> None:
-        self.crash = self.crash or error
-        self._session.notice(exit_reason_of(error, self._session.settings.output_dir).text, Level.ERROR)

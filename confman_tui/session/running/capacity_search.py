@@ -29,6 +29,8 @@ from confman_tui.session.running.seeding import reseed_if_payload_changed, reset
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
+from confman_tui.settings import Settings
+from confman_tui.settings.command_table import CAPACITY
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.values import MAX_RATE
 from confman_tui.wording.finding_text import finding_text
@@ -56,7 +58,15 @@ async def run_capacity_search(
     refuse_writes(session.settings.read_only, (scenario_name,))
     scenario = session.settings.scenario(scenario_name)
     configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
-    search = _CapacitySearch(session, scenario, CapacityObjective.of(configured, scenario, step_s), step_s, max_rate)
+    chosen = replace(
+        session.settings,
+        command=CAPACITY,
+        scenario_names=(scenario_name,),
+        thresholds=tuple(thresholds),
+        step_s=step_s,
+        max_rate=max_rate or session.settings.max_rate,
+    )
+    search = _CapacitySearch(session, scenario, CapacityObjective.of(configured, scenario, step_s), chosen)
     session.stops.begin_activity()
     await search.prepare()
     for number in range(1, session.settings.repeat + 1):
@@ -68,14 +78,13 @@ async def run_capacity_search(
 
 
 class _CapacitySearch:
-    def __init__(
-        self, session: Session, scenario: Scenario, objective: CapacityObjective, step_s: float, max_rate: float | None
-    ) -> None:
+    def __init__(self, session: Session, scenario: Scenario, objective: CapacityObjective, chosen: Settings) -> None:
         self._session = session
         self._scenario = scenario
         self._objective = objective
-        self._step_s = step_s
-        self._max_rate = int(max_rate or session.settings.max_rate or MAX_RATE)
+        self._chosen = chosen
+        self._step_s = chosen.step_s
+        self._max_rate = int(chosen.max_rate or MAX_RATE)
         self._start_rate = min(ceil(session.settings.rate or START_RATE), self._max_rate)
         self._quota_left_to_others_bytes = 0.0
         self._idle_latency_s = inf
@@ -192,6 +201,7 @@ class _CapacitySearch:
             warmup_s=max(settings.warmup_s, MIN_WARMUP_S),
             objective=self._objective.thresholds,
             kind=SeriesKind.CAPACITY,
+            search=self._chosen,
         )
         needed = max(
             scenario.users, ceil(rate * max(MIN_SUSTAINABLE_LATENCY_S, 4 * self._objective.latency_limit_s)) + 1

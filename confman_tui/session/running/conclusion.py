@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from dataclasses import replace
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
@@ -16,14 +17,14 @@ from confman_tui.checks.end_state import (
     member_problems,
 )
 from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
-from confman_tui.checks.observed import unobserved_finding
+from confman_tui.checks.observed import ProcessGaps, unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
-from confman_tui.cluster.unobserved import Blindness
+from confman_tui.cluster.unobserved import Blindness, own_stalls_among
 from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
@@ -101,6 +102,8 @@ async def verify_and_build_result(
     await run.record_downtime(session.stops.verification)
     of_cluster = filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
     findings += map(as_of_run_end, of_cluster)
+    findings += filter(None, [_observation_finding(cluster, run, history)])
+    history = replace(history, observer_gaps=own_stalls_among(run.timeline.unobserved(started, session.clock())))
     findings += filter(None, [_long_outage_finding(run, outcome.ended, cluster.monitor.facts.usual_election_s)])
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
     findings += filter(None, [restarts_finding(run.timeline.watched.restarts)])
@@ -127,7 +130,7 @@ async def verify_and_build_result(
         written_bytes=written_bytes_of(run.plan, outcome, log, verification),
         planned_stop=open_ended and not session.stops.activity.is_set(),
         # quitting the dashboard stops a run as its key does
-        interrupted=session.stops.exiting.is_set() and not session.interactive,
+        interrupted=session.was_ended_by_user and not session.interactive,
     )
     return await with_failure_details(session, run, result)
 
@@ -186,6 +189,7 @@ def _history_of(run: ScenarioRun, cluster: ClusterConnection, log: OperationLog,
         rival_claims=cluster.incidents.leader_claims.rivals_since(started),
         # the writes that a lost worker never reported would look like values that nobody wrote
         checks_values=run.plan.check_values != "off" and not outcome.invalid,
+        stream_gaps=run.streams.gaps.between(started, outcome.ended),
     )
 
 
@@ -229,22 +233,31 @@ def _cluster_findings(
     run: ScenarioRun, started: float, ended: float, now: float, members: list[Statement]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
-    gaps = run.unobserved_between(started, ended)
     run.timeline.extend_to(now)
     end_state = _end_state_finding(run, ended, members)
     absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
     relapses, others = run.faults.relapses_among(absences)
     of_faults = run.faults.finding(run.timeline.elections, relapses)
     if run.has_made_no_progress:  # that finding says why the schedule, the nodes and the writes did not go on
-        return [alarms_finding(run.timeline.watched.health), unobserved_finding(gaps, ended - started)]
+        return [alarms_finding(run.timeline.watched.health)]
     return [
         of_faults,
         late_recoveries_finding(run.faults.cycles, ended),
         alarms_finding(run.timeline.watched.health),
         end_state,
         absences_finding(others, end_state),
-        unobserved_finding(gaps, ended - started),
     ]
+
+
+def _observation_finding(cluster: ClusterConnection, run: ScenarioRun, history: RunHistory) -> Finding | None:
+    period = (history.started, history.ended)
+    of_streams = ProcessGaps(f"the {run.streams.kinds_text}", history.stream_gaps)
+    of_processes = [
+        cluster.node_reader.gaps_between(*period),
+        of_streams,
+        ProcessGaps("the load's requests", run.worker_stalls),
+    ]
+    return unobserved_finding(run.unobserved_between(*period), history.ended - history.started, of_processes)
 
 
 def _long_outage_finding(run: ScenarioRun, ended: float, usual_election_s: float) -> Finding | None:

@@ -15,6 +15,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.silence import MIN_DOWNTIME_S
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.limits import MAX_EVENTS_PER_RUN, with_event_limit
 from confman_tui.elections.write_downtime import unproven_downtime
@@ -329,12 +330,16 @@ class _RoundRunner:
             election = None
         if election is not None:
             election = with_event_limit(election, MAX_EVENTS_PER_RUN // self._plan.rounds)
-        reason = self._why_inconclusive(cycle, election, writes_resumed)
+        gap = self._writes.longest_gap(cycle.fault.at, self._host.now())
+        if gap is not None and gap.window.unobserved_s > MIN_DOWNTIME_S:
+            reason = f"{gap.window.unobserved_s:.1f} s without writes were not observed"
+        else:
+            reason = self._why_inconclusive(cycle, election, writes_resumed)
         graph = self._writes_around(fault, election)
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)
         result = replace(result, began=cycle.fault.at, ended=self._host.now(), was_leader=cycle.was_leader)
         result = _with_recovery_times(result, cycle, recovery)
-        if not writes_resumed:
+        if reason:
             return result
         unproven = unproven_downtime(election)
         if self._plan.members:

@@ -72,7 +72,7 @@ async def _with_node_data(session: Session, run: ScenarioRun, result: ScenarioRe
 
 
 def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
-    """Return the settings of a command that has only this run, or its drill or sweep."""
+    """Return the settings of a command that has only this run, or its drill, sweep or capacity search."""
     plan = run.plan
     # the request timeout in effect follows from the others
     settings = replace(run.settings, request_timeout_s=session.settings.request_timeout_s)
@@ -80,9 +80,13 @@ def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
         return replace(settings, command=DRILL)
     if session.saver.is_in_sweep:
         return replace(settings, command=SWEEP)
+    if run.search is not None:
+        return replace(
+            run.search, tier=settings.tier, demo=settings.demo, user_steps=(), rate_steps=(), payload_steps=()
+        )
     settings = replace(settings, command=BENCH, scenario_names=(plan.scenario,), faults=_faults_of(run))
-    settings = replace(settings, thresholds=() if run.is_trial else tuple(map(str, run.thresholds)))
-    if not (run.is_trial or settings.user_steps or settings.rate_steps or settings.payload_steps):
+    settings = replace(settings, thresholds=tuple(map(str, run.thresholds)))
+    if not (settings.user_steps or settings.rate_steps or settings.payload_steps):
         return settings
     return replace(
         settings,
@@ -91,7 +95,6 @@ def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
         duration_s=plan.duration_s,
         warmup_s=plan.warmup_s,
         payload_bytes=plan.payload_bytes if settings.payload_given else settings.payload_bytes,
-        repeat=1 if run.is_trial else settings.repeat,
         user_steps=(),
         rate_steps=(),
         payload_steps=(),

@@ -13,6 +13,8 @@ from math import inf
 
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.core.event_loop import start_task
 from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
@@ -376,7 +378,7 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
         if not task.cancelled() and ends_the_run(run.faults.schedule):  # after an error too, since nothing else would
             session.engine.stop_run()
 
-    task = asyncio.create_task(scheduler.run_schedule(began), name="fault schedule")
+    task = start_task(scheduler.run_schedule(began), name="fault schedule", caller_handles=(ConfmanTuiError,))
     task.add_done_callback(end_run)
     try:
         yield
@@ -388,8 +390,8 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
             incidents.load_changed()
             has_lasted = run.outcome is not None and not run.outcome.stopped_early
             await scheduler.finish(completed=has_lasted or run.faults.has_ended_the_run)
-        if not task.cancelled():
-            task.result()  # raises the error that ended it, if any
+        if not task.cancelled() and isinstance(error := task.exception(), ConfmanTuiError):
+            raise error
 
 
 async def wait_for_recovery(session: Session) -> None:

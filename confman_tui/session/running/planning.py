@@ -48,6 +48,8 @@ class SeriesStep:
     kind: SeriesKind | None = None
     planned_steps: int | None = None
     """The runs of the whole series, without their repeats; None in a capacity search."""
+    search: Settings | None = None
+    """For a trial: the settings of the command that repeats its whole search."""
 
 
 def effective_settings(session: Session) -> Settings:

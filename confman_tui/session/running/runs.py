@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Literal
 
+from confman_tui.core.event_loop import start_task
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.results.model import ScenarioResult, SeriesKind
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
@@ -173,7 +174,7 @@ async def new_run(
         thresholds=objective or thresholds,
         schedule=schedule,
         free_quota=space,
-        is_trial=bool(objective),
+        search=None if step is None else step.search,
     )
 
 
@@ -245,8 +246,8 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     cluster.incidents.snapshots = run.snapshots
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
-    canaries = asyncio.create_task(write_canaries(cluster, run, session.clock), name="canaries")
-    recount = asyncio.create_task(recount_keys_after_warmup(cluster, run), name="key count")
+    canaries = start_task(write_canaries(cluster, run, session.clock), name="canaries")
+    recount = start_task(recount_keys_after_warmup(cluster, run), name="key count")
     try:
         yield
     finally:

@@ -38,6 +38,7 @@ def _unobserved_writes_s(
     timeline: RunTimeline, gaps: Sequence[Unobserved], outages: Sequence[Outage]
 ) -> Iterator[float]:
     """Yield the length of each time without polls in which no write shows whether the cluster accepted any."""
+    yield from (round(outage.seconds + outage.unobserved_s, 3) for outage in outages if outage.unobserved_s)
     for gap in gaps:
         if gap.cause is not Blindness.NOT_POLLED or gap.end is None:
             continue

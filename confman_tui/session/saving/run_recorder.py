@@ -18,6 +18,7 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import Reason
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.periods import Period
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.elections.record.limits import with_run_limit
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -110,17 +111,20 @@ class ScenarioRun:
         thresholds: Sequence[Threshold] = (),
         schedule: Schedule = (),
         free_quota: QuotaSpace | None = None,
-        is_trial: bool = False,
+        search: Settings | None = None,
     ) -> None:
         """``entries_before`` is the cluster's key count and ``free_quota`` its free storage quota, both before the run.
-        ``stem`` is given only for a step of a series. ``is_trial`` marks a trial of a capacity search."""
+        ``stem`` is given only for a step of a series. A trial has the settings of its capacity ``search``."""
         self.plan = plan
         self.entries_before = entries_before
         self.timeline = RunTimeline()
         self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s, settings.poll_s)
         self.is_series_step = bool(stem)
-        self.is_trial = is_trial
+        self.worker_stalls: list[Period] = []
+        """When a process that sends the load stood still, to within a second."""
+        self.search = search
+        self.is_trial = search is not None
         self.name = plan.scenario if self.is_series_step else name_of_run(plan)
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
@@ -222,6 +226,8 @@ class ScenarioRun:
         if self._files is not None:
             self._files.write_latencies(sample)
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
+        if sample.hub_lag_s > MIN_UNOBSERVED_S and (self.plan.workers or self.plan.workload.locustfile):
+            self.worker_stalls.append((sample.end - sample.hub_lag_s, sample.end))
         self._trend.add(sample)
         self.snapshots.add_second(sample)
         self._stop_before_quota_is_full(sample)

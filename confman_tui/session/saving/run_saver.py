@@ -44,6 +44,7 @@ from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment
 from confman_tui.storage.runs.run_folder import RunFolder, id_for
 from confman_tui.storage.runs.writer import ResultWriter
+from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import saved_reasons
 
 
@@ -240,6 +241,7 @@ class RunSaver:
             duration_s=at - folder.manifest.started,
             metrics=ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict)),
             watch_reasons=saved_reasons(verdict),
+            watch_findings=tuple(worded(reason.finding) for reason in verdict.reasons),
         )
         return folder.id
 

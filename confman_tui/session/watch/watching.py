@@ -8,9 +8,11 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from confman_tui.checks.observed import unobserved_finding
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.errors import EXIT_NO_CLUSTER, ClusterError, Reason, UsageError
+from confman_tui.core.event_loop import start_task
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
@@ -69,7 +71,7 @@ class WatchSession(Session):
             )
             self.notice(f"metrics for Prometheus at {self._prometheus_endpoint.url}")
         self.saver.begin_watch(self.settings)
-        self._unlisted_task = asyncio.create_task(self._unlisted_members.check_forever(self.cluster))
+        self._unlisted_task = start_task(self._unlisted_members.check_forever(self.cluster))
 
     async def wait_for_other_system(self) -> None:
         """Return only if the system was assumed while no node responded, and the nodes come up as another one."""
@@ -98,7 +100,11 @@ class WatchSession(Session):
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
         failures = list(self._threshold_findings())
         said = {failure.word for failure in failures} & {Reason.LEADER_NOT_LISTED}
-        of_health = watch_findings(self._timeline, self.clock(), self.cluster.monitor.facts.usual_election_s)
+        now = self.clock()
+        of_health = watch_findings(self._timeline, now, self.cluster.monitor.facts.usual_election_s)
+        began = self.watched.started_at or now
+        if of_reader := unobserved_finding((), now - began, [self.cluster.node_reader.gaps_between(began, now)]):
+            of_health.append(replace(of_reader, check=""))
         others = (finding for finding in of_health if finding.word not in said)
         return verdict_of_reasons(reasons_of((*failures, *others)))
 

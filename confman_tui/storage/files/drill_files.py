@@ -23,6 +23,8 @@ from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
     election_record,
+    fault_document,
+    fault_fields,
     reads_document,
     recovery_document,
     recovery_fields,
@@ -92,7 +94,7 @@ def drill_document(
             verification if verification is not None and verification.asked else None
         ),
         "reads_verdict": reads_document(measured.reads_verdict),
-        "availability": to_json(measured.availability, 3),
+        "availability": to_json(measured.availability),
         "thresholds": to_json(measured.thresholds),
         **verdict_and_findings_document(drill),
         "own_findings": None if drill.is_saved_verdict else findings_document(drill.own_findings),
@@ -144,7 +146,9 @@ def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
         "ended": None if round_.ended is None else iso(round_.ended, "microseconds"),
         "fault_at": iso(fault.at, "microseconds") if fault is not None else None,
         "fault_by": fault.by if fault is not None else None,
-        "ok_per_tenth": to_json(round_.ok_per_tenth, 3),
+        "injected_fault": fault_document(fault),
+        "own_downtime": to_json(round_.downtime),
+        "ok_per_tenth": to_json(round_.ok_per_tenth),
     }
 
 
@@ -168,12 +172,12 @@ def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillEnded:
 
 
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
-    fault = None
+    fault = fault_fields(row.get("injected_fault"))
     election = row["election"]
     gap = row.get("without_writes_s")
     election_gap = rounded((election or {}).get("without_writes_s"))
     has_own_downtime = gap is not None and (is_rolling_restart or gap > (election_gap or 0.0))
-    if row["fault"] is not None:
+    if fault is None and row["fault"] is not None:  # up to 0.9.0
         is_power_cut = row["fault"] == POWER_CUT
         fault = {
             "kind": FaultKind.KILL if is_power_cut else row["fault"],
@@ -186,7 +190,7 @@ def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str,
         **row,
         **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
         "rolling": is_rolling_restart,
-        "downtime": (gap, row["uncertainty_s"]) if has_own_downtime else None,
+        "downtime": row.get("own_downtime", (gap, row["uncertainty_s"]) if has_own_downtime else None),
         "number": row["round"],
         "fault": fault,
         "election": election_fields(election) if election is not None else None,

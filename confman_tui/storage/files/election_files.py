@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
@@ -42,7 +43,16 @@ _STALE_READ_COLUMNS = (
 
 def election_document(election: Election, names: NodeNames = NO_NAMES) -> dict[str, Any]:
     """Serialize an election. Phases are seconds from its start."""
-    return {**_election_row(election), **election_record(election, names)}
+    whole_fault = {"injected_fault": fault_document(election.fault)}
+    return {**_election_row(election), **whole_fault, **election_record(election, names)}
+
+
+def fault_document(fault: Fault | None) -> dict[str, Any] | None:
+    return None if fault is None else {**to_json(fault), "at": iso(fault.at, "microseconds")}
+
+
+def fault_fields(document: Mapping[str, Any] | None) -> dict[str, Any] | None:
+    return None if document is None else {**document, "at": from_iso(document["at"])}
 
 
 def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
@@ -50,7 +60,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
     return {
         "explanation": explanation_text(election, names),
         "diagnosis": diagnosis_document(election.diagnosis, names, election_advice_text(election)),
-        "restart_away_s": rounded(election.restart_away_s, 3),
+        "restart_away_s": rounded(election.restart_away_s),
         "has_others_stall": election.has_others_stall,
         "events": to_json(election.events),
         "context": to_json(election.context),
@@ -65,13 +75,12 @@ def diagnosis_document(diagnosis: ElectionDiagnosis | None, names: NodeNames, ad
 
 
 def outage_document(outage: Outage, names: NodeNames) -> dict[str, Any]:
-    fault = outage.fault and {**to_json(outage.fault), "at": iso(outage.fault.at, "microseconds")}
     own = outage.own_diagnosis
     advice = "" if own is None else advice_text(own, has_logs=False, was_replaced=False)
     return {
         **to_json(outage),
         "start": iso(outage.start, "microseconds"),
-        "fault": fault,
+        "fault": fault_document(outage.fault),
         "diagnosis": diagnosis_document(outage.diagnosis, names, advice),
     }
 
@@ -89,8 +98,8 @@ def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     if not set(_COLUMNS) - _COLUMNS_MISSING_IN_EARLY_VERSIONS <= document.keys():
         raise KeyError("a step or figure")
     origin = from_iso(document["origin"])
-    fault = None
-    if document["fault"] is not None:
+    fault = fault_fields(document.get("injected_fault"))
+    if fault is None and document["fault"] is not None:  # up to 0.9.0
         node = document["fault_node"] or ""
         by = document["fault_by"] or ""
         fault = {"kind": document["fault"], "node": node, "at": origin, "by": by}
@@ -101,7 +110,7 @@ def verification_document(verification: Verification | None) -> dict[str, Any] |
     if verification is None:
         return None
     verdict = {"judged": verification.conclusive, "passed": verification.passed}
-    return {**to_json(verification, 3), "lost_keys": list(verification.lost_keys), **verdict}
+    return {**to_json(verification), "lost_keys": list(verification.lost_keys), **verdict}
 
 
 def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:

@@ -14,6 +14,7 @@ import msgspec
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.core.periods import Period
 from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
@@ -59,6 +60,8 @@ class _Header(_Version):
     parts: list[_Part]
     rival_claims: tuple[LeaderClaim, ...] = ()
     checks_values: bool = False
+    observer_gaps: tuple[Period, ...] = ()
+    stream_gaps: tuple[Period, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +85,8 @@ def save_history(folder: Path, history: RunHistory) -> bool:
     header = _Header(_FORMAT_VERSION, *run, list(log.nodes), list(log.prefixes), list(log.keys), parts)
     header.rival_claims = tuple(history.rival_claims)
     header.checks_values = history.checks_values
+    header.observer_gaps = tuple(history.observer_gaps)
+    header.stream_gaps = tuple(history.stream_gaps)
     with replacing(folder / HISTORY_FILE_NAME) as stream, gzip.GzipFile("", "wb", 1, stream.buffer) as file:
         file.write(msgspec.json.encode(header) + b"\n")
         for part in parts:
@@ -118,7 +123,7 @@ def read_history(folder: Path) -> SavedHistory:
         raise ResultsError(f"{path} is damaged or unreadable: {error}") from error
     faults = [Fault(*fields) for fields in header.faults]
     run = (header.started, header.ended, header.system, header.leaders_lost, header.rival_claims, header.checks_values)
-    history = RunHistory(log, faults, *run)
+    history = RunHistory(log, faults, *run, header.observer_gaps, header.stream_gaps)
     return SavedHistory(history, frozenset(part.namespace for part in header.parts if part.saved != part.operations))
 
 

@@ -33,6 +33,7 @@ from confman_tui.settings.options.run_parameters import USED_PARAMETERS
 from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
+    fault_fields,
     outage_document,
     reads_document,
     recovery_document,
@@ -46,6 +47,10 @@ from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import run_note, saved_reason_of, saved_reasons
 
 _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
+_OUTCOME_FIELDS_ONLY_IN_FILES = (
+    *("reads_failed", "writes_failed", "file_error", "task_errors", "locustfile_exit_code", "locust_exit_code"),
+    *("errors_accepted", "shape_users", "reset_ignored"),
+)
 
 
 def scenario_document(result: ScenarioResult) -> dict[str, Any]:
@@ -55,10 +60,8 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "name": result.name,
         "scenario": result.catalogue_name,
         "users": result.users or None,
-        "user_changes": [
-            {"after_s": rounded(change.after_s, 3), "users": change.users} for change in result.user_changes
-        ],
-        "duration_s": rounded(result.duration_s, 3),
+        "user_changes": [{"after_s": rounded(change.after_s), "users": change.users} for change in result.user_changes],
+        "duration_s": rounded(result.duration_s),
         **copied_fields(outcome, "window_s", "final_wait_s", "ok_from_warmup", "hung_requests"),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
         **copied_fields(outcome, "requests", "failures"),
@@ -66,14 +69,14 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "rps": rounded(outcome.rps, 3),
         **copied_fields(outcome, *(percentile.field for percentile in PERCENTILES)),
         **_disruptions_document(result),
-        "availability": to_json(result.availability, 3),
+        "availability": to_json(result.availability),
         "verification": verification_document(result.verification),
         "reads_verdict": reads_document(result.reads_verdict),
         **copied_fields(result, "files", "tier", "workload", "protocol", "fsync", *USED_PARAMETERS),
         **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
         **copied_fields(result, "strict", "strict_reads", "remarks", "node_names", "caveat", "reproduce", "node_data"),
         "troubles": to_json([saved_reason_of(finding) for finding in troubles_of(result)]),
-        "longest_failure_s": rounded(result.longest_failure_s, 3),
+        "longest_failure_s": rounded(result.longest_failure_s),
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
         **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us", "left_out_s"),
         "server_replies": [_reply_document(reply) for reply in outcome.server_replies],
@@ -84,7 +87,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "start": iso(outcome.started, "microseconds"),
         "end": iso(outcome.ended, "microseconds"),
         "invalid": outcome.invalid or None,
-        "trend": to_json(result.trend, 3),
+        "trend": to_json(result.trend),
         "opening": _first_seconds_document(result),
         **_repeats_document(result),
         "generator_bound": _with_iso_time(result.generator_bound, "since"),
@@ -99,9 +102,27 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **verdict_and_findings_document(result),
         "outages": [outage_document(outage, NodeNames(result.node_names)) for outage in result.outages],
         "unobserved": [unobserved_document(interval) for interval in result.unobserved],
-        "node_times": to_json(result.node_times, 3),
+        "node_times": to_json(result.node_times),
         **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
         "parts": [scenario_document(part) for part in result.parts],
+    }
+
+
+def saved_scenario_document(result: ScenarioResult) -> dict[str, Any]:
+    """Serialize a result for a file: with all that `result_from` needs to return it whole."""
+    outcome = result.outcome
+    histograms = {"all": outcome.histogram, "reads": outcome.read_histogram, "writes": outcome.write_histogram}
+    histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
+    if outcome.uncorrected is not None:
+        histograms["uncorrected"] = outcome.uncorrected.histogram
+    return {
+        **scenario_document(result),
+        **to_json(copied_fields(outcome, *_OUTCOME_FIELDS_ONLY_IN_FILES)),
+        "is_trial": result.is_trial,
+        "histograms": histograms,
+        "named_histograms": {name: part.histogram for name, part in outcome.named.items()},
+        "recorded_findings": findings_document((*result.findings, *map(Finding.of_saved_reason, result.troubles))),
+        "parts": [saved_scenario_document(part) for part in result.parts],
     }
 
 
@@ -113,14 +134,11 @@ def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
         "stall_unfinished": result.outcome.stall_unfinished,
         **copied_fields(result, "missed_elections", "unobserved_writes_s"),
         "lower_bounds": list(lower_bounds_in(result)),
-        "faults": to_json(result.faults, 3),
+        "faults": to_json(result.faults),
         "elections": [election_document(election, names=NodeNames(result.node_names)) for election in result.elections],
         "election_causes": to_json(cause_counts(result.elections)),
         "returns": [recovery_document(returned) for returned in result.returns],
-        "membership_changes": [
-            {"at": iso(fact.at, "microseconds"), "kind": str(fact.kind), "node": fact.node, "detail": fact.detail}
-            for fact in result.membership_changes
-        ],
+        "membership_changes": [_with_iso_time(fact, "at") for fact in result.membership_changes],
     }
 
 
@@ -157,8 +175,9 @@ def unobserved_document(interval: Unobserved) -> dict[str, Any]:
         "seconds": None if interval.end is None else round(interval.seconds, 3),
         "cause": str(interval.cause),
         "node": interval.node or None,
-        "asleep_s": round(interval.asleep_s, 3),
+        "asleep_s": rounded(interval.asleep_s),
         "stalled_by": str(interval.stalled_by),
+        "failed_process": str(interval.failed_process),
     }
 
 
@@ -229,9 +248,7 @@ def _open_loop_document(result: ScenarioResult) -> dict[str, Any]:
     uncorrected = outcome.uncorrected and AllPercentiles.percentiles_in(outcome.uncorrected)
     is_open = result.rate is not None or uncorrected is not None
     return {
-        "rate_changes": [
-            {"after_s": rounded(change.after_s, 3), "rate": change.rate} for change in result.rate_changes
-        ],
+        "rate_changes": [{"after_s": rounded(change.after_s), "rate": change.rate} for change in result.rate_changes],
         "uncorrected": uncorrected,
         "not_started": outcome.not_started if is_open else None,
         "schedule_lag_s": rounded(outcome.schedule_lag_s) if is_open else None,
@@ -243,7 +260,7 @@ def _first_seconds_document(result: ScenarioResult) -> dict[str, Any] | None:
     first = result.outcome.opening
     if first is None:
         return None
-    document = to_json(first, 3)
+    document = to_json(first)
     requests = document.pop("ok") + first.failures
     derived = {"requests": requests, "rps": rounded(first.rps, 3), "matters": first_seconds_differ(result)}
     return {**document, "seconds": rounded(first.seconds), **derived}
@@ -261,15 +278,15 @@ def _repeats_document(result: ScenarioResult) -> dict[str, Any]:
         comparison["changes"] = [
             {
                 **to_json(change),
-                "before": rounded(change.before, 3),
-                "after": rounded(change.after, 3),
+                "before": rounded(change.before),
+                "after": rounded(change.after),
                 "within_noise": change.within_noise,
             }
             for change in result.comparison.changes
         ]
     return {
         "repeats": [
-            {**to_json(run, 3), "client_stall_s": run.client_stall_s, "started": iso(run.started, "microseconds")}
+            {**to_json(run), "client_stall_s": run.client_stall_s, "started": iso(run.started, "microseconds")}
             for run in result.repeats
         ],
         "repeated": to_json(spread_by_metric(result), 3),
@@ -281,7 +298,7 @@ def _generator_document(usage: GeneratorUse | None) -> dict[str, Any] | None:
     """Serialize the generator's gauges: CPU in cores (``machine_cpu`` as a share of all cores), lags in ms."""
     if usage is None:
         return None
-    document = to_json(usage, 4)
+    document = to_json(usage)
     return {**dict.fromkeys(GAUGES), **document.pop("gauges"), **document}
 
 
@@ -296,9 +313,10 @@ def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
     return {
         "poll_ms": rounded(usage.pace.poll_s * 1000, 3),
         "poll_alert_ms": rounded(usage.pace.poll_alert_s * 1000, 3),
+        "poll_timeout_s": rounded(usage.pace.poll_timeout_s),
         "probe": "auto" if probe_s is None else rounded(probe_s * 1000, 3) or "off",
         **copied_fields(usage, "polls", "probe_writes", "scrapes"),
-        "alert_s": rounded(usage.alert_s, 3),
+        "alert_s": rounded(usage.alert_s),
     }
 
 
@@ -309,7 +327,7 @@ def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "poll_alert_s": document["poll_alert_ms"] / 1000,
         "probe_s": None if probe == "auto" else 0.0 if probe == "off" else probe / 1000,
     }
-    return {**document, "pace": pace}
+    return {**document, "pace": {**document, **pace}}
 
 
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
@@ -323,11 +341,14 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     if document["failures"] > document["requests"]:
         raise ValueError("more failures than requests")
     histograms = document.get("histograms", {})
+    named = document.get("named_histograms", {})
     uncorrected = document.get("uncorrected")
     if uncorrected is not None:
         uncorrected = {**uncorrected, "histogram": histograms.get("uncorrected", "")}
     outcome = {
         **_DEFAULTS_FOR_EARLY_VERSIONS,
+        "reads_failed": sum(node["reads_failed"] for node in document.get("by_node", ())),
+        "writes_failed": sum(node["writes_failed"] for node in document.get("by_node", ())),
         "error_causes": _causes_of_old_error_texts(document.get("error_texts", ())),
         **document,
         "started": from_iso(document["start"]),
@@ -341,7 +362,7 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             for kind, part in document.get("operations", {}).items()
         },
         "named": {
-            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": ""}
+            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": named.get(part["name"], "")}
             for part in document.get("named_requests", ())
         },
         "server_replies": [_reply_fields(reply) for reply in document.get("server_replies", ())],
@@ -386,11 +407,13 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         **strict,
         "read_role": _read_role_in_early_version(document),
         **document,
+        # ``findings`` and ``troubles`` are derived from these
+        **({"findings": document["recorded_findings"], "troubles": ()} if "recorded_findings" in document else {}),
         "scenario": "" if scenario == document["name"] else scenario,
         "outcome": _outcome_fields(document),
         "elections": [election_fields(election) for election in document["elections"]],
         "outages": [
-            {**_with_parsed_time(outage, "start"), "fault": _with_parsed_time(outage.get("fault"), "at")}
+            {**_with_parsed_time(outage, "start"), "fault": fault_fields(outage.get("fault"))}
             for outage in document.get("outages", ())
         ],
         "unobserved": [
@@ -428,7 +451,7 @@ def _convert_if_present(
 def metrics_document(metrics: NodeMetrics) -> dict[str, Any]:
     """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
     activity = metrics.activity
-    document = {"node": metrics.node, **to_json(activity, 3)}
+    document = {"node": metrics.node, **to_json(activity)}
     for name in (item.name for item in fields(activity)):
         if isinstance(durations := getattr(activity, name), Durations):
             document[name] = {**document[name], "mean_ms": rounded(durations.mean_ms, 3)} if durations.count else None

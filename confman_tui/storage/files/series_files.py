@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -28,6 +28,7 @@ from confman_tui.storage.files.output_folder import SkippedFileError
 from confman_tui.storage.files.scenario_json import (
     findings_document,
     result_fields,
+    saved_scenario_document,
     scenario_document,
     verdict_and_findings_document,
 )
@@ -41,12 +42,14 @@ _COLUMNS = (
 )
 
 
-def series_document(series: RunSeries) -> dict[str, Any]:
+def series_document(
+    series: RunSeries, document_of: Callable[[ScenarioResult], dict[str, Any]] = scenario_document
+) -> dict[str, Any]:
     """Serialize a series, with its throughput curve's knee or, if key counts vary, latency growth per 1,000 keys."""
     return {
         "series": str(series.kind),
         **copied_fields(series, "scenarios", "tier", "wanted", "stopped_early", "files", "run_id"),
-        "step_s": rounded(series.step_s, 3),
+        "step_s": rounded(series.step_s),
         **(_capacity_document(series.capacity) if series.capacity is not None else {}),
         "knee": _throughput_knee_document(series),
         "slopes": _latency_slopes_document(series) if series.kind is SeriesKind.ENTRIES else {},
@@ -54,7 +57,7 @@ def series_document(series: RunSeries) -> dict[str, Any]:
         **verdict_and_findings_document(series),
         "own_findings": findings_document(series.own_findings),
         "points": [
-            {"value": point.value, "results": [scenario_document(result) for result in point.results]}
+            {"value": point.value, "results": [document_of(result) for result in point.results]}
             for point in series.points
         ],
     }
@@ -109,15 +112,20 @@ def save_series(
         for point in series.points
         for result in point.results
     ]
-    write_json(whole, {**series_document(series), "histograms": histograms, **environment_document(settings, cluster)})
+    document = series_document(series, saved_scenario_document)
+    write_json(whole, {**document, "histograms": histograms, **environment_document(settings, cluster)})
     return series
 
 
 def read_series(path: Path) -> RunSeries:
     try:
         document = read_json(path, "series")
+        of_early_versions = {"is_trial": document["series"] == SeriesKind.CAPACITY}
         points = [
-            {"value": point["value"], "results": [result_fields(result) for result in point["results"]]}
+            {
+                "value": point["value"],
+                "results": [of_early_versions | result_fields(result) for result in point["results"]],
+            }
             for point in document["points"]
         ]
         return from_json({**document, "kind": document["series"], "points": points}, RunSeries)

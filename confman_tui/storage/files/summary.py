@@ -23,7 +23,13 @@ from confman_tui.storage.files.election_files import (
 from confman_tui.storage.files.environment import cluster_document, environment_document
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
 from confman_tui.storage.files.output_folder import SkippedFileError, path_of
-from confman_tui.storage.files.scenario_json import findings_document, result_from, scenario_document, verdict_document
+from confman_tui.storage.files.scenario_json import (
+    findings_document,
+    result_from,
+    saved_scenario_document,
+    scenario_document,
+    verdict_document,
+)
 
 
 def json_document(
@@ -50,16 +56,6 @@ def json_document(
     return document
 
 
-def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
-    """Build ``_summary.json``: the result and its environment."""
-    outcome = result.outcome
-    histograms = {"all": outcome.histogram, "reads": outcome.read_histogram, "writes": outcome.write_histogram}
-    histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
-    if outcome.uncorrected is not None:
-        histograms["uncorrected"] = outcome.uncorrected.histogram
-    return {**scenario_document(result), "histograms": histograms, **environment_document(settings, cluster)}
-
-
 def save_result(
     result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> ScenarioResult:
@@ -74,7 +70,7 @@ def save_result(
     summary = path_of(directory, result.tier, result.name, "summary.json")
     written = [str(path) for path in (elections, returns, verdict, lost, reads, summary) if path is not None]
     result = replace(result, files=tuple(dict.fromkeys((*result.files, *written))))
-    write_json(summary, _summary_document(result, settings, cluster))
+    write_json(summary, {**saved_scenario_document(result), **environment_document(settings, cluster)})
     return result
 
 

@@ -13,7 +13,15 @@ from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.results.verdict import ABORTED, Verdict, label_of, verdict_from_reasons, verdict_of
+from confman_tui.results.verdict import (
+    ABORTED,
+    Verdict,
+    label_of,
+    reasons_of,
+    verdict_from_reasons,
+    verdict_of,
+    verdict_of_reasons,
+)
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import Timeline
 from confman_tui.storage.runs.early_elections import EarlyElections
@@ -131,6 +139,8 @@ def saved_verdict(manifest: Manifest) -> Verdict:
         return verdict_from_reasons(
             [ExitReason(EXIT_INCONCLUSIVE, f"the run has no results: {why}", Reason("no results"))]
         )
+    if manifest.watch_findings:
+        return verdict_of_reasons(reasons_of(manifest.watch_findings))
     code = manifest.metrics.exit_code or 0
     labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.metrics.reasons)
     return verdict_from_reasons(manifest.watch_reasons or labels)  # earlier versions saved only the labels

@@ -81,8 +81,11 @@ class StoredRun:
     def result(self) -> ScenarioResult | None:
         """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
         path = self.path_or_none("summary.json")
-        is_trial = self.manifest.metrics.state == State.OVER_LIMIT
-        return None if path is None else replace(read_summary(path)[0], is_trial=is_trial)
+        if path is None:
+            return None
+        result, _ = read_summary(path)
+        # up to 0.9.0, only the manifest tells
+        return replace(result, is_trial=True) if self.manifest.metrics.state == State.OVER_LIMIT else result
 
     def drill(self) -> DrillEnded | None:
         path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None

@@ -65,6 +65,8 @@ class CurrentRun:
     start: float
     planned_s: float | None
     """The planned duration including the warm-up; None for an open-ended run."""
+    has_sample: bool = False
+    """Until then, ``start`` is when the run was announced."""
 
     def axis(self, now: float) -> TimeAxis:
         """Return the axis for the whole run so far, or for its last ten minutes."""

@@ -14,6 +14,7 @@ from textual.message import Message
 
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
+from confman_tui.core.supervision import start_thread
 from confman_tui.session.commands import RefusingSession, SessionCommands
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.experiment.fresh_run import StoppableRunner
@@ -48,11 +49,11 @@ class RunnerThread(RefusingSession):
         self.error: BaseException | None = None
         self._runner = runner
         self._post = post
-        self._thread = threading.Thread(target=self._run_to_end, name="runner", daemon=True)
+        self._thread: threading.Thread | None = None
 
     def start(self, sink: Sink) -> None:
         super().start(sink)
-        self._thread.start()
+        self._thread = start_thread(self._run_to_end, name="runner")
 
     def _run_to_end(self) -> None:
         try:
@@ -63,8 +64,9 @@ class RunnerThread(RefusingSession):
             self._post(RunnerEnded())
 
     def join(self, timeout_s: float) -> bool:
-        if self._thread.is_alive():
-            self._thread.join(timeout_s)
+        if self._thread is None:
+            return True
+        self._thread.join(timeout_s)
         return not self._thread.is_alive()
 
 

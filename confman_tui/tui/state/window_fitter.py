@@ -24,7 +24,6 @@ class WindowFitter:
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
         self.last_fitted_result: ScenarioResult | None = None
-        self._awaits_first_sample = False
 
     def apply(self, event: Event, state: UiState) -> None:
         """Adjust the window for an event already applied to ``state``. A window that shows a finished run returns to
@@ -33,7 +32,6 @@ class WindowFitter:
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.shown_name, event.at, planned_s)
-            self._awaits_first_sample = True
         elif isinstance(event, UsersChanged) and self._window.current_run is not None:
             self._window.current_run = replace(self._window.current_run, name=state.running_name)
         elif isinstance(event, SampleRecorded):
@@ -64,6 +62,5 @@ class WindowFitter:
 
     def _count_from_first_request(self, sample_start: float) -> None:
         """Move the axis' zero to that of the result's times: a run is announced before its users have started."""
-        if self._awaits_first_sample and self._window.current_run is not None:
-            self._window.current_run = replace(self._window.current_run, start=sample_start)
-        self._awaits_first_sample = False
+        if (run := self._window.current_run) is not None and not run.has_sample:
+            self._window.current_run = replace(run, start=sample_start, has_sample=True)

@@ -27,6 +27,7 @@ from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
+from confman_tui.core.event_loop import start_task
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import case_collisions, owner_namespace
@@ -168,7 +169,7 @@ class TierLease:
         except BaseException:
             lease.release_local_lock()
             raise
-        lease._renewing = asyncio.create_task(lease._renew_regularly())
+        lease._renewing = start_task(lease._renew_regularly())
         return lease
 
     async def _claim(self, requests: LeaderRequests, say: Callable[[str], None]) -> None:

@@ -131,6 +131,9 @@ class SimulatedCluster(ClusterModel):
         (kind,) = (kind for kind in (FaultKind.KILL, FaultKind.STOP, FaultKind.PAUSE) if kind.traits.signal == name)
         return [self.request(kind, node) for node in nodes]
 
+    def is_relay_stopped(self):
+        return False
+
     def check_links(self, *nodes):
         """Every link can be cut."""
 

@@ -1,9 +1,10 @@
 """The session's connection without child processes: the real observer runs on the session's own loop."""
 
+import asyncio
 from functools import partial
 
 from confman_tui.observer.client import OBSERVER_MODULE
-from confman_tui.observer.node_reader import NodeReading, ReaderCommand
+from confman_tui.observer.node_reader import PERIOD_S, NodeReading, ReaderCommand
 from confman_tui.observer.on_loop import TaskAsChild, observe
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
@@ -13,8 +14,15 @@ from tests.support.simulation.loop import simulated_now
 
 async def _read_nodes(inbox, send_back):
     """Report that the nodes have no memory, disk or log."""
-    while (message := await inbox.get()) is not None:
-        if isinstance(message, ReaderCommand) and message.request:
+    while True:
+        try:
+            async with asyncio.timeout(2 * PERIOD_S):
+                message = await inbox.get()
+        except TimeoutError:
+            message = ReaderCommand({})
+        if message is None:
+            return
+        if isinstance(message, ReaderCommand):
             send_back(NodeReading(simulated_now(), (), (), 0, message.request))
 
 

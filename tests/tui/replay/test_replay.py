@@ -9,7 +9,15 @@ from textual.binding import Binding
 from confman_tui.elections.diagnosis.causes import of_fault
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.replay import REFUSAL_TEXT, RecordedEvents
-from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, WritesAcknowledged
+from confman_tui.session.events import (
+    Event,
+    Level,
+    NoticeGiven,
+    Phase,
+    PhaseChanged,
+    ScenarioStarted,
+    WritesAcknowledged,
+)
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.keys.table import ACTIONS
 from confman_tui.tui.replay import keyframes
@@ -305,3 +313,16 @@ def test_an_unknown_event_costs_nothing_else(tmp_path):
     recording._lines[3] = recording._lines[3]._replace(name="MoonRose")
     Keyframes(recording, blank)
     assert "an event of a kind that this version does not know" in recording.skipped_events_text
+
+
+async def test_a_jump_before_the_first_sample_keeps_the_start_of_the_run(tmp_path):
+    announced_at = next(at for at, event in STORY if isinstance(event, ScenarioStarted))
+    async with open_replay(record(tmp_path, STORY)) as replay:
+        app = replay.app
+        for _, event in [timed for timed in STORY if timed[0] <= announced_at]:
+            app.window_fitter.apply(event, app.state)
+        app.seek(announced_at + 3)
+        start = app.window.current_run.start
+        for _, event in [timed for timed in STORY if 3 < timed[0] - announced_at < 5]:
+            app.window_fitter.apply(event, app.state)
+        assert app.window.current_run.start == start

@@ -9,6 +9,7 @@ from math import inf
 
 from confman_tui.checks.progress.doubts import Doubt, ProgressLimits, Situation
 from confman_tui.checks.progress.tracker import ProgressTracker
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.results.shown_names import NodeNames, display_names
@@ -51,7 +52,7 @@ class ProgressMonitor:
         self._shown_as_phase: Doubt | None = None
         self._poll_count = 0
         self._polled_at = -inf
-        self._task = asyncio.create_task(self._follow(), name="progress check")
+        self._task = start_task(self._follow(), name="progress check")
 
     async def conclude(self, history: OperationLog) -> Finding | None:
         """Wait after the load until every doubt is decided, and add the check's own writes to the ``history``."""
@@ -75,12 +76,9 @@ class ProgressMonitor:
         return self.tracker.finding()
 
     async def close(self) -> None:
-        self._task.cancel()
-        await asyncio.wait({self._task})
+        await cancel_and_wait([self._task])
         await self._requests.close()
         await self._pause.set_paused(False)
-        if not self._task.cancelled():
-            self._task.result()  # raises the error that ended it, if any
 
     async def _follow(self) -> None:
         try:

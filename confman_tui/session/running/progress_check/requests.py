@@ -17,7 +17,7 @@ from confman_tui.clients.errors import RefusalError, UnreachableError
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
@@ -81,11 +81,9 @@ class ProgressRequests:
             self._last_duration_s[action, subject] = self._clock() - sent_at
             await asyncio.sleep(_INTERVAL_S)
 
-        if (previous := self._tasks.get((action, subject))) is not None:
-            if not previous.done():
-                return
-            previous.result()  # raises the error that ended it, if any
-        self._tasks[action, subject] = asyncio.create_task(send_and_rest(), name=f"progress {action}")
+        if (previous := self._tasks.get((action, subject))) is not None and not previous.done():
+            return
+        self._tasks[action, subject] = start_task(send_and_rest(), name=f"progress {action}")
 
     async def _write_marker(self, node: str, timeout_s: float) -> None:
         sent_at = self._clock()

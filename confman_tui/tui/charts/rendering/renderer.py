@@ -8,8 +8,10 @@ import os
 
 import msgspec
 
+from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive_all, send
+from confman_tui.core.supervision import report_unexpected
 from confman_tui.tui.charts.rendering.spec import DrawGraph, GraphDrawn, GraphNotDrawn, GraphSpec
 
 NICE_INCREMENT = 5
@@ -29,12 +31,14 @@ def serve(source: int, sink: int) -> None:
         try:
             response = GraphDrawn(request.id, draw(read_graph(request.graph)))
         except Exception as error:
+            report_unexpected(error)
             response = GraphNotDrawn(request.id, f"{type(error).__name__}: {error}")
         send(sink, response)
 
 
 def main() -> None:
     end_with_program()
+    pass_errors_to_program()
     with contextlib.suppress(BrokenPipeError, KeyboardInterrupt):
         serve(STDIN, reserve_stdout_for_messages())
     # At exit, don't flush into a pipe that nobody reads.

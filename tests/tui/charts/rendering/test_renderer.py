@@ -10,11 +10,12 @@ from pathlib import Path
 import psutil
 import pytest
 
+from confman_tui.core.supervision import take_unexpected
 from confman_tui.tui.charts.rendering import renderer_client as client_module
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.rendering.spec import Rows
 from tests.support.graph_spec import spec
-from tests.support.waiting import DEADLINE_S, until
+from tests.support.waiting import DEADLINE_S, until, wait_for
 
 
 def open_files():
@@ -187,6 +188,7 @@ async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(ren
     await until(lambda: renderer.idle)
     assert answers == []
     assert "could not be drawn" in notices_of(renderer)[0]
+    assert "in serve" in wait_for(lambda: next(take_unexpected(), None)).traceback
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
     assert renderer.start_count == 1

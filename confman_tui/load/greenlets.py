@@ -1,0 +1,41 @@
+"""Brings gevent's background work under `confman_tui.core.supervision`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import gevent
+from locust.exception import RPCError
+
+from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.core.supervision import report_unexpected
+from confman_tui.load.locust_support.locust_hacks import filter_printed_errors
+
+_HANDLED_ELSEWHERE = (RPCError, ConfmanTuiError)
+"""Heartbeats notice a lost master or worker, and a run raises the errors that are meant for the user."""
+
+
+def supervise_hub() -> None:
+    """Supervise every greenlet and callback of this thread, on which only our code and Locust's may run."""
+
+    def report(error: BaseException) -> bool:
+        if isinstance(error, Exception) and not isinstance(error, _HANDLED_ELSEWHERE):
+            report_unexpected(error)
+        return True
+
+    filter_printed_errors(report)
+
+
+def spawn_beside_locustfile(work: Callable[..., object], *arguments: object) -> Any:
+    """Start a supervised greenlet in a process where other greenlets, and their errors, are the user's."""
+
+    def run() -> None:
+        try:
+            work(*arguments)
+        except Exception as error:
+            if not isinstance(error, ConnectionError):  # the program has given this process up
+                report_unexpected(error)
+            raise
+
+    return gevent.spawn(run)

@@ -1,0 +1,142 @@
+"""A result equals itself after saving and loading: field by field, and as a summary, JSON and report."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from confman_tui.load.metrics.generator_use import GAUGES, MeanAndMax
+from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.commands.check import run_check
+from confman_tui.results.command import CommandResult, saved_id_of_part
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.verdict import verdict_of
+from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.series_files import read_series, save_series, series_document
+from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.runs.run_data import load_with_earlier_repeats
+from confman_tui.storage.runs.run_store import RunStore
+from tests.support.model_values import Filler, differences
+from tests.support.result_samples import settings_for
+from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.session import run_command, settings_of
+
+DOCUMENTS = {ScenarioResult: scenario_document, DrillEnded: drill_document, RunSeries: series_document}
+CLUSTER = {"nodes": [], "leader": None, "term": None}
+FITTING_VALUES = {
+    "ScenarioResult.parts": (),
+    "ScenarioResult.troubles": (),
+    "RunOutcome.requests": 10**6,
+    **dict.fromkeys(("RunOutcome.client_stall_s", "Repetition.client_stall_s"), 1.5),
+    **dict.fromkeys(("RunOutcome.stalled_users", "Repetition.stalled_users"), 3),
+    "GeneratorUse.gauges": dict.fromkeys(GAUGES, MeanAndMax(0.123456, 0.5)),
+    "Capacity.next_rate": None,  # only while the search goes on
+}
+
+
+def assert_same(live, saved):
+    """``files`` name the folder that they are in."""
+    found = {path: values for path, *values in differences(live, saved) if not path.endswith((".files", ".footer"))}
+    assert not found, "\n".join(f"{path}: {live!r:.130} became {saved!r:.130}" for path, (live, saved) in found.items())
+
+
+def test_every_field_of_a_run_is_saved(tmp_path):
+    run = Filler(FITTING_VALUES).make(ScenarioResult)
+    save_result(run, settings_for(tmp_path), CLUSTER, tmp_path)
+    assert_same(run, read_summary(next(tmp_path.glob("*summary.json")))[0])
+
+
+def test_every_field_of_a_drill_is_saved(tmp_path):
+    filled = Filler(FITTING_VALUES).make(DrillEnded)
+    drill = DrillEnded(filled.rounds, load=filled.load, own_findings=filled.own_findings, stopped=True)
+    *_, path = save_drill(drill, tmp_path, "small")
+    assert_same(drill, read_drill(path, drill.load))
+
+
+def test_every_field_of_a_series_is_saved(tmp_path):
+    series = save_series(Filler(FITTING_VALUES).make(RunSeries), settings_for(tmp_path), CLUSTER, tmp_path)
+    assert_same(series, read_series(Path(series.files[-1])))
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("simulation")
+@pytest.mark.parametrize(
+    "line",
+    [
+        "--scenario write-1u --duration 9 --faults 'kill all @2s for 1s' --check-reads --threshold p99<0.001ms",
+        "--scenario write-1u --duration 6 --repeat 2 --faults 'pause leader @1s for 2s'",
+        "--scenario read-10u --duration 2 --rate 50 --warmup 1",
+        "--scenario read-10u --users 1,2 --step 2 --repeat 2",
+        "sweep --entries 100,200 --duration 1",
+        "capacity --scenario write-10u --rate 10 --step 2 --threshold p99<0.001ms",
+        "drill --rounds 2 --max-unavailable 0.1s",
+        "drill --fault power-cut --rounds 1",
+        "drill --fault rolling-restart",
+    ],
+)
+async def test_the_result_of_a_command(line):
+    async with SimulatedCluster() as cluster:
+        # With round intervals, simulated times such as 0.45 s lie exactly between two that are shown.
+        ended = await run_command(f"{line} --poll-alert 47ms", cluster)
+    (live,) = ended.session.result.parts
+    saved = load_with_earlier_repeats(RunStore(Path("results")).find(saved_id_of_part(live))).final_result
+    document_of = DOCUMENTS[type(live)]
+    assert_same(
+        *(
+            {
+                "model": result,
+                "verdict": verdict_of(result),
+                "json": document_of(result),
+                "pages": command_pages(CommandResult((result,))),
+            }
+            for result in (live, saved)
+        )
+    )
+
+
+@pytest.mark.usefixtures("simulation")
+async def test_a_saved_watch_has_the_same_verdict_and_advice():
+    async with SimulatedCluster() as cluster:
+        cluster.later(4, lambda: cluster.apply(FaultKind.KILL, cluster.urls[0]))
+        session = (await run_command("watch --for 12s --threshold elections.count<1", cluster)).session
+    saved = load_with_earlier_repeats(RunStore(Path("results")).find("latest"))
+    assert session.final_page.remarks
+    assert_same(session.result.parts[0].verdict, saved.verdict)
+    assert_same(session.final_page.remarks, saved_page(saved).remarks)
+    assert_same(session.final_page.head, saved_page(saved).head)
+
+
+@pytest.mark.usefixtures("simulation")
+async def test_a_capacity_search_is_repeated_as_a_whole():
+    async with SimulatedCluster() as cluster:
+        ended = await run_command("capacity --rate 2 --step 1 --threshold p99<0.001ms", cluster)
+        (page,) = command_pages(ended.session.result)
+        (command,) = page.repeat_commands
+        again = settings_of(command.removeprefix("confman-tui"), cluster)
+    assert (again.command, again.rate, again.step_s, again.thresholds) == ("capacity", 2, 1, ("p99<0.001ms",))
+
+
+@pytest.mark.usefixtures("simulation")
+@pytest.mark.parametrize(
+    ("line", "first_line"),
+    [
+        ("--scenario write-1u --duration 1", "✓ passed · 1 check"),
+        (
+            "--scenario write-1u --duration 1 --threshold p99<0.001ms",
+            "▲ the run itself failed · checked again without a failure: durability",
+        ),
+        (
+            "capacity --scenario write-1u --rate 2 --step 1 --threshold p99<0.001ms",
+            "▲ the run itself failed · checked again without a failure: durability",
+        ),
+    ],
+)
+async def test_check_says_if_the_run_itself_failed(line, first_line):
+    async with SimulatedCluster() as cluster:
+        ended = await run_command(line, cluster)
+    text, exit_code = run_check(replace(ended.session.settings, words=("latest",)))
+    assert (text.splitlines()[0], exit_code) == (first_line, 0)
+    assert ("(exit code 9)" in text) == (ended.exit_code == 9)
