@@ -133,7 +133,7 @@ async def run_in_session(session: Session, task: SessionTask, printer: Printer) 
     """Run the task until it ends or a signal stops it, close the session, and return the exit code."""
     with _handling_signals(session, task, printer):
         await run_and_close(session, task, printer)
-        printer.print_exit_reasons(session.result.verdict, session.chosen_names)
+        printer.print_exit_reasons(session.result.verdict, session.node_names)
     return session.result.verdict.exit_code
 
 

@@ -15,11 +15,11 @@ from msgspec import structs
 from confman_tui import cli, headless
 from confman_tui.api.node_steps import STEPS, NodeSteps
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core import errors
 from confman_tui.faults.control import DemoControl
 from confman_tui.launch.process_cluster import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.cluster_access.identify import nodes_of

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 
 from confman_tui.clients.addresses import host_of, port_of
 
-NodeNamer = Callable[[str | None], str]
-"""Maps a node's base URL (None for an unknown node) to its display name."""
 MAX_ALIASES = 64
 """Limit on the remembered aliases: a node that restarts in a container network may bring a new one each time."""
 

@@ -129,7 +129,7 @@ class ExternalNodes:
         except NotTheNodeError as error:
             self._refusals[process.identity] = str(error)
             raise
-        return reach_warning(kind, node, process.pid, listening)
+        return reach_warning(kind, process.pid, listening)
 
     def is_paused(self, node: str) -> bool:
         """Return whether the process that got our SIGSTOP is stopped now."""

@@ -7,7 +7,6 @@ from contextlib import suppress
 from dataclasses import dataclass
 from threading import RLock
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import BY_USER, Fault
 from confman_tui.cluster.states import NodeState
@@ -71,7 +70,7 @@ class FaultInjector:
         self._lock = RLock()
 
     def short_name(self, node: str) -> str:
-        return self.log.health.chosen_names.get(node) or short_names(self.log.view.membership.endpoints)[node]
+        return self.log.health.node_names(self.log.view)(node)
 
     def _exited_nodes(self) -> Sequence[str]:
         """Return the local nodes whose process has exited; these may always be restarted."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 
-from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.health.assessment import failure_tolerance
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_RESPONSE_STATES
@@ -87,7 +87,7 @@ def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[s
     lost = {member.name for member in health.members} - {member.name for member in left}
     if failure_tolerance(health.members, lost, non_voters=health.unidentified_non_voters) >= 0:
         return ""
-    names = short_names(member.endpoint for member in health.members if member.endpoint and not member.own_name)
+    names = display_names((member.endpoint for member in health.members if member.endpoint), health)
     labels = {member.name: names.get(member.endpoint or "", member.name) for member in others}
     causes = [*(f"{labels[name]} is {state}" for name, state in states.items() if state), *_link_problems(left, labels)]
     text = _too_few_voters_text(health, left)

@@ -8,8 +8,8 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.clients.node_names import NodeNamer as NodeNamer
 from confman_tui.clients.node_names import node_display_name as node_display_name
+from confman_tui.core.text.cell_width import one_line as one_line
 from confman_tui.core.text.cell_width import wrapped
 
 
@@ -46,12 +46,6 @@ def round_floats(value: Any, digits: int | None) -> Any:
     if isinstance(value, list | tuple):
         return [round_floats(item, digits) for item in value]
     return value
-
-
-def one_line(text: str, max_chars: int = 200) -> str:
-    """Make untrusted text safe for one terminal line: control characters become ``?``, and long text is cut."""
-    clean = "".join(c if c.isprintable() else "?" for c in text[: max_chars + 1])
-    return clean if len(clean) <= max_chars else clean[: max_chars - 1] + "…"
 
 
 def wrap_for_terminal(text: str, width: int = 100) -> str:

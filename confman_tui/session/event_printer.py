@@ -6,12 +6,13 @@ from __future__ import annotations
 import asyncio
 from typing import TextIO
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
+from confman_tui.cluster.health.member_names import names_in
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
 from confman_tui.core.text.numbers import minutes_and_seconds
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import terminal_of
-from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     DrillEnded,
@@ -91,8 +92,7 @@ class Printer(WarningsOnlyPrinter):
         if isinstance(event, PhaseChanged) and event.chosen_names:
             self._names = NodeNames(dict(event.chosen_names))
         if isinstance(event, HealthChanged):
-            endpoints = [one.endpoint for one in event.health.members if one.endpoint]
-            self._names = NodeNames(self._names.by_url | display_names(endpoints, event.health))
+            self._names |= names_in(event.health)
         self._print_phase_or_progress(event)
         line = None if isinstance(event, PhaseChanged) else self._log_line_for(event)
         if line is not None and (self._bar is None or self._with_log or self._bar.is_news(event, line)):

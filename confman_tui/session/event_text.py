@@ -9,6 +9,7 @@ from enum import StrEnum
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, parts_text_with_advice
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.findings.health_finding import Phrasing
@@ -36,7 +37,6 @@ from confman_tui.presentation.tables.result_notes import (
 )
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.incident_text import (
@@ -148,7 +148,7 @@ def log_line_of(
         case FactObserved(fact):
             return cluster_change_line(fact, names)
         case HealthChanged():
-            return _health_line(event, names.phrasing)
+            return _health_line(event, Phrasing(name_of=names))
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_text(fault, names), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:

@@ -7,10 +7,10 @@ import json
 import sys
 from typing import TYPE_CHECKING, TextIO
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.streams import print_last_line, write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.monitor_events import Level, NoticeGiven
 
 if TYPE_CHECKING:

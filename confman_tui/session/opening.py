@@ -8,10 +8,10 @@ from dataclasses import replace
 from confman_tui.checks.reads.finding import read_promise
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_UNAVAILABLE
 from confman_tui.faults.control import CrashAtStartError
 from confman_tui.load.workers.plan import WorkerError
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.selection import planned_scenarios
 from confman_tui.session.cluster_access.connect_errors import SearchStoppedError, environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection
@@ -161,6 +161,7 @@ async def _connect(session: Session, *, demo: bool) -> ClusterConnection:
         session.start_engine()
     names = chosen_node_names(settings, processes)
     session.chosen_names = NodeNames(names)
+    session.node_names |= session.chosen_names
     where = ", ".join(f"{names[node]} at {node}" if node in names else node for node in found.nodes)
     session.emit(PhaseChanged(Phase.FINDING, session.clock(), where, found.nodes, tuple(names.items())))
     cluster = session.connection = session.connection_class(

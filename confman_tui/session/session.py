@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.shown_names import NO_NAMES
+from confman_tui.cluster.health.member_names import names_in
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_CRASH, ClusterError
@@ -24,7 +26,6 @@ from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.command import CommandResult
-from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up, impaired_nodes_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
@@ -32,6 +33,7 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import (
     ClusterRestarted,
     Event,
+    HealthChanged,
     Level,
     NoticeGiven,
     Phase,
@@ -91,6 +93,8 @@ class Session:
         """None until a cluster is found."""
         self.chosen_names = NO_NAMES
         """The names of the nodes whose ports this program chose."""
+        self.node_names = NO_NAMES
+        """The names by which all nodes are shown, which stay known after `close`."""
         self.run: ScenarioRun | None = None
         self.stops = Stops()
         self.unexpected_error: BaseException | None = None
@@ -125,7 +129,9 @@ class Session:
 
     def emit(self, event: Event) -> None:
         """Send an event to the front end, and record it."""
-        event = self._with_chosen_names(event)
+        if isinstance(event, HealthChanged):
+            self.node_names |= names_in(event.health)
+        event = self._with_node_names(event)
         if isinstance(event, ProgressMade | PhaseChanged):
             self._shutdown_deadline.note_progress()
             self.final_checks.note_progress()
@@ -137,10 +143,10 @@ class Session:
         self._sink(event)
         self.saver.record_event(event)
 
-    def _with_chosen_names(self, event: Event) -> Event:
-        """Word a notice's statement with `chosen_names`, which the code that found it need not know."""
-        if isinstance(event, NoticeGiven) and event.statement is not None and self.chosen_names.by_url:
-            return replace(event, text=statements_text([event.statement], self.chosen_names) or event.text)
+    def _with_node_names(self, event: Event) -> Event:
+        """Word a notice's statement with `node_names`, which the code that found it need not know."""
+        if isinstance(event, NoticeGiven) and event.statement is not None and self.node_names.by_url:
+            return replace(event, text=statements_text([event.statement], self.node_names) or event.text)
         return event
 
     def error_text(self, error: BaseException | str) -> str:
@@ -200,7 +206,7 @@ class Session:
         self.tree.add_finding(finding)
         level = Level.ERROR if finding.exit_code else Level.WARNING
         statement = finding.statements[0] if len(finding.statements) == 1 else None
-        text = notice_text(finding, self.chosen_names)
+        text = notice_text(finding, self.node_names)
         self.emit(NoticeGiven(level, text, self.clock(), finding.exit_code, statement=statement))
 
     def report_idle(self) -> None:

@@ -16,7 +16,6 @@ from textual.dom import DOMNode
 from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
@@ -219,11 +218,11 @@ class ConfmanApp(
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             self.toast(notice_with_names(event, self.state.names), "error" if event.level is Level.ERROR else "warning")
         elif isinstance(event, VerificationEnded) and event.result.failed:
-            self.toast(f"{event.scenario}: {violations_text(event.result, NodeNames(self.state.names))}", "error")
+            self.toast(f"{event.scenario}: {violations_text(event.result, self.state.names)}", "error")
         elif isinstance(event, LateWritesFound):
             self.toast(late_phantoms_text(event.scenario, event.keys), "error")
         elif isinstance(event, VerificationEnded) and event.result.inconclusive:
-            why = read_back_note(event.result, NodeNames(self.state.names))
+            why = read_back_note(event.result, self.state.names)
             self.toast(f"The acknowledged writes of {event.scenario} were not checked: {why}", "warning")
         elif isinstance(event, ThresholdsChanged) and not self.state.searching_capacity:
             for threshold in event.broken:

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables import election_text
-from confman_tui.results.shown_names import NodeNames
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 
 
@@ -21,19 +18,19 @@ def election_duration_s(election: Election) -> float:
     return max(at_s or 0.0 for at_s in steps)
 
 
-def cause_label(election: Election, names: Mapping[str, str]) -> str:
-    return election_text.short_cause(election, lambda node: name_of(node, names))
+def cause_label(election: Election, names: NodeNames) -> str:
+    return election_text.short_cause(election, names)
 
 
-def outcome_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+def outcome_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
     """Return the outcome as text: the new leader and term, no leader yet, or that the old leader stayed."""
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
     term = "" if election.term_after is None else f", term {election.term_after}"
-    return f"→ {'still leader' if election.leader_stayed else name_of(election.new_leader, names)}{term}"
+    return f"→ {'still leader' if election.leader_stayed else names(election.new_leader)}{term}"
 
 
-def headline_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+def headline_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
     """Return the cause and the outcome, such as ``kill :6100 → :6200, term 7``."""
     return clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}")
 
@@ -50,13 +47,13 @@ def cost_text(election: Election) -> str:
     return "" if serving_s is None else f"serving after {seconds(serving_s)}"
 
 
-def why_text(election: Election, names: Mapping[str, str]) -> str:
+def why_text(election: Election, names: NodeNames) -> str:
     """Return the election's explanation or, if it has none, the evidence for a cause that is not our fault."""
     evidence = election.evidence if election.fault is None else ""
-    return clean(explanation_text(election, NodeNames(names)) or evidence)
+    return clean(explanation_text(election, names) or evidence)
 
 
-def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+def election_summary_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
     cause = cause_label(election, names)
     opening = "" if election.stalled else "election after "
     head = f"{opening}{cause} {outcome_text(election, names, ongoing=ongoing)}"

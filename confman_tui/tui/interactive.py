@@ -16,12 +16,12 @@ from typing import TYPE_CHECKING
 
 from textual import events
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core import errors, signals
 from confman_tui.core.forced_exit import exit_now
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.session.session_thread import SessionThread

@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import TypeGuard
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core import errors, signals
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import print_last_line, try_print
@@ -16,7 +17,6 @@ from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.session_thread import JOIN_TIMEOUT_S, SessionThread
@@ -58,7 +58,7 @@ def run_session(
         verdict,
         badge_of(verdict) if has_answer else None,
         print_result,
-        NodeNames(app.state.chosen_names),
+        app.state.names,
         ends_program=app.quit_without_waiting or app.has_failed or _ends_program(verdict, app),
         is_abandoned=not has_ended,
         run_count=len(result.results),

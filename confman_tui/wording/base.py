@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar, get_args
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.history.statement import NodeCondition, Note, Statement
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.shown_names import NodeNames
 
 _Statement = TypeVar("_Statement", bound=Statement)
 _Note = TypeVar("_Note", bound=Note)

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 from enum import StrEnum
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import SavedStatement, Statement
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.wording import (  # noqa: F401 (they fill WORDINGS)
     of_checks,
     of_cluster,

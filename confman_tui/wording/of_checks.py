@@ -14,10 +14,10 @@ from confman_tui.checks.reads.finding import MAX_CHECKED_READS, RegisterReadsChe
 from confman_tui.checks.values import UnwrittenValues
 from confman_tui.checks.watches import EventsDelivered
 from confman_tui.clients.node_names import short_names
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted, format_age
 from confman_tui.results.reasons.statements import HistoryTruncated, NothingToCheck
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import Advice, AdviceContext, Wording, in_brackets, look_at, nodes_text
 

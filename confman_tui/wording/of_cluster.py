@@ -6,13 +6,13 @@ from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
 from confman_tui.checks.observed import ClusterNotObserved, PartNotObserved
 from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.between_runs import (
     ElectionBetweenRuns,
     IncidentBetweenRuns,

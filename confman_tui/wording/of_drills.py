@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.results.number import duration, format_number
@@ -17,7 +18,6 @@ from confman_tui.results.reasons.statements import (
     RoundsNotChecked,
     RoundsWithoutWrites,
 )
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, NoteWording, Wording
 

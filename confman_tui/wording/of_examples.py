@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted, name_list, seconds
 from confman_tui.history.example import (
     Clue,
@@ -17,7 +18,6 @@ from confman_tui.history.example import (
     StepKind,
     StepOutcome,
 )
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind, format_fault
 from confman_tui.wording.base import Advice, look_at
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.statements import (
@@ -25,7 +26,6 @@ from confman_tui.faults.statements import (
     ReturnedEarly,
 )
 from confman_tui.results.reasons.statements import NodeLost
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.tree import ran_own_cluster
 from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.kinds import PAST_TENSE

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
 from confman_tui.history.statement import Quote
 from confman_tui.results.reasons.statements import NotCheckedAgain, RunDidNotPass
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.wording.base import REMOVE_THE_CAUSE, Advice, NoteWording, Wording
 from confman_tui.wording.of_runs import SEARCH_AGAIN
 

@@ -12,8 +12,8 @@ from confman_tui.checks.progress.progress_statements import (
     ProgressUndecided,
     UndecidedCause,
 )
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
     RUN_AGAIN,

@@ -7,6 +7,7 @@ from dataclasses import replace
 from confman_tui.checks.client_stall import ClientStall, LongestStall
 from confman_tui.checks.downtime import WriteDowntime
 from confman_tui.checks.failed_requests import UnexplainedFailures
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted
 from confman_tui.load.metrics.failure_rows import shown_error_text
@@ -19,7 +20,6 @@ from confman_tui.results.client_findings import (
 )
 from confman_tui.results.findings import LocustfileProblem, LocustfileRan
 from confman_tui.results.reasons.statements import NeverSent, NoSuccess, RequestsHung, SearchThrottled
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
     Advice,

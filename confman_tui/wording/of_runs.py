@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.load.metrics.bottleneck import REMEDIES
@@ -22,7 +23,6 @@ from confman_tui.results.reasons.statements import (
     StoppedEarly,
     ThresholdNotMet,
 )
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import label_of

@@ -16,11 +16,11 @@ from confman_tui.checks.claim import (
 )
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted, plural_s
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.reasons.statements import KeysLeftBehind, LateWaitSkipped, RejectedWritesUnread
-from confman_tui.results.shown_names import NodeNames, verification_note
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
@@ -94,7 +94,7 @@ class WritesReadBackWording(Wording[WritesReadBack]):
 def read_back_note(verification: Verification, names: NodeNames) -> str:
     """Say what was left unchecked, and why."""
     why_stopped = "" if verification.stop_cause is None else _WHY_STOPPED[verification.stop_cause]
-    return "; ".join(filter(None, (verification_note(verification, names), why_stopped)))
+    return "; ".join(filter(None, (names.in_quoted_text(verification.note), why_stopped)))
 
 
 def _read_back_counts(v: Verification) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import violations_text
 from confman_tui.checks.reads.finding import CHECK as READS
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding
@@ -15,7 +16,6 @@ from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, Trend
 from confman_tui.results.reasons.statements import GeneratorWasLimit, NodeLost, ResultsInvalid
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import pass_fail_count_text

@@ -5,14 +5,15 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.findings import of_cluster, of_members, of_setup, of_unobserved
+from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.injected import with_injected_causes
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.event_log.event_codec import EventCodec, EventLineError
 from confman_tui.session.events import HealthChanged
 from confman_tui.settings.faults.kinds import FaultKind
@@ -161,7 +162,7 @@ def test_members_with_odd_names_share_a_sentence():
 
 
 def test_addresses_get_their_names_when_the_sentence_is_worded():
-    words = NodeNames({URLS[0]: "first", URLS[1]: "second"}).phrasing
+    words = Phrasing(name_of=NodeNames({URLS[0]: "first", URLS[1]: "second"}))
     down = of_members.MemberDown(members=(":6100",), error=f"{URLS[1]} says no")
     assert down.sentence(words) == "first is down (second says no)"
     expiry = of_setup.CertificateExpires(topic="any", node=URLS[1], valid_until=0.0, has_expired=False)

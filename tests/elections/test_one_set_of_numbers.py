@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.elections.record.delays import delays_of
 from confman_tui.elections.record.ordering import in_causal_order
 from confman_tui.presentation.graphs.of_election import election_picture, phase_text
 from confman_tui.presentation.tables.election_text import elections_table
-from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.timeline.incident_text import election_text
 from confman_tui.storage.runs.loader import open_run
 from confman_tui.storage.runs.run_store import RunStore

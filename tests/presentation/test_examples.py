@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from msgspec import structs
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.history.example import Example, ExampleKind, ExampleStep, StepKind
@@ -16,7 +17,6 @@ from confman_tui.presentation.commands.report_files import render_pages, report_
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.hunt.result import HuntResult
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.hunt import plan
 from confman_tui.session.hunt.proof import logged_lines

@@ -7,6 +7,7 @@ import pytest
 from confman_tui.checks.claim import ClaimLost
 from confman_tui.checks.durability.finding import WritesReadBack
 from confman_tui.checks.run_history import RunHistory, period_text
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, Reason
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.history.finding import Finding
@@ -22,7 +23,6 @@ from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import Trend
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNotChecked
-from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import verdict_of

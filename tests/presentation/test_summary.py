@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults.statements import DownAgain
@@ -20,7 +21,6 @@ from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_o
 from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.model import Change, DrillEnded, DrillRound, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
 from confman_tui.wording.finding_text import statement_text

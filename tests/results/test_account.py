@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.elections.election import ElectionCause
 from confman_tui.results.disruptions import RunFault
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
 from confman_tui.results.timeline.incident_text import IncidentKind, outage_text
 from confman_tui.results.timeline.incidents import incidents_of

@@ -9,12 +9,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.downtime.measured import MeasuredDowntime, longest_of
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, recovery_table, rounds_table
 from confman_tui.results.model import DrillEnded, DrillRound
-from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.statistics.drill_rounds import distribution
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill

@@ -5,12 +5,12 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.node_names import short_names
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.event_text import Topic, log_line_of
 from confman_tui.session.events import (
     DeferredRunDropped,

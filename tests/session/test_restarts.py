@@ -8,9 +8,9 @@ from dataclasses import asdict, replace
 import pytest
 
 from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK
 from confman_tui.presentation.graphs.of_election import election_picture
-from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.timeline.between_runs import RestartBetweenRuns
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import ClusterRestarted, Level, NoticeGiven, ScenarioStarted

@@ -19,7 +19,7 @@ from confman_tui.storage.files.series_files import read_series, save_series, ser
 from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore
-from tests.support.model_values import Filler, differences
+from tests.support.model_values import Filler, differences, with_rounded_floats
 from tests.support.result_samples import settings_for
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command, settings_of
@@ -79,22 +79,16 @@ def test_every_field_of_a_series_is_saved(tmp_path):
 )
 async def test_the_result_of_a_command(line):
     async with SimulatedCluster() as cluster:
-        # With round intervals, simulated times such as 0.45 s lie exactly between two that are shown.
-        ended = await run_command(f"{line} --poll-alert 47ms", cluster)
+        ended = await run_command(line, cluster)
     (live,) = ended.session.result.parts
     saved = load_with_earlier_repeats(RunStore(Path("results")).find(saved_id_of_part(live))).final_result
-    document_of = DOCUMENTS[type(live)]
-    assert_same(
-        *(
-            {
-                "model": result,
-                "verdict": verdict_of(result),
-                "json": document_of(result),
-                "pages": command_pages(CommandResult((result,))),
-            }
-            for result in (live, saved)
-        )
-    )
+    assert_same(in_all_forms(with_rounded_floats(live)), in_all_forms(saved))
+
+
+def in_all_forms(result):
+    """Summaries and reports only lay out the pages."""
+    pages = command_pages(CommandResult((result,)))
+    return {"model": result, "verdict": verdict_of(result), "json": DOCUMENTS[type(result)](result), "pages": pages}
 
 
 @pytest.mark.usefixtures("simulation")

@@ -36,6 +36,15 @@ def field_names(kind):
     return getattr(kind, "__struct_fields__", None) or getattr(kind, "_fields", None)
 
 
+def with_rounded_floats(value):
+    """A simulated time such as 0.45 s lies exactly between two that are shown, so its seventh digit would decide."""
+    if names := field_names(type(value)):
+        return type(value)(**{name: with_rounded_floats(getattr(value, name)) for name in names})
+    if isinstance(value, tuple):
+        return tuple(map(with_rounded_floats, value))
+    return round(value, 6) if isinstance(value, float) else value
+
+
 def differences(live, saved, path=""):
     """Yield (path, live value, saved value) for each field that differs by more than its rounding."""
     if type(live) is type(saved) and (names := field_names(type(live))):

@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import NodeActivity, NodeScrape
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.elections.election import ElectionCause
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent, RaftLibrary
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.elections.text.explanation import explanation_text
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support import result_samples
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.load.context import RunContext
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.totals import RunTotals
@@ -20,7 +21,7 @@ from confman_tui.tui.charts.stack import TimeStack
 from tests.support.chart_history import NODES
 from tests.support.load_runs import plan
 
-NAMES = {node: f":{node[-4:]}" for node in NODES}
+NAMES = NodeNames({node: f":{node[-4:]}" for node in NODES})
 MARGIN = 7
 """The columns of the labels."""
 

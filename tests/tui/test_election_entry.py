@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
@@ -21,7 +22,7 @@ from tests.support.screen import open_screen
 
 T = screen_story.START
 NODES = screen_story.NODES
-NAMES = {NODES[0]: ":6100", NODES[1]: ":6200", NODES[2]: ":6300"}
+NAMES = NodeNames({NODES[0]: ":6100", NODES[1]: ":6200", NODES[2]: ":6300"})
 LOOK = ThemeStyles(True)
 
 

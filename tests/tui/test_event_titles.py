@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.of_members import SlowFsync
 from confman_tui.cluster.health.model import ClusterHealth, Severity
 from confman_tui.cluster.states import Fact, FactKind
@@ -15,7 +16,7 @@ from confman_tui.tui.state.ui_state import initial_state
 from tests.support import screen_story as story
 from tests.support.screen import open_screen
 
-NAMES = {node: f"node-{number}" for number, node in enumerate(story.NODES, 1)}
+NAMES = NodeNames({node: f"node-{number}" for number, node in enumerate(story.NODES, 1)})
 ROOM_AT_120_COLUMNS = 29
 STALE = events.FactObserved(
     Fact(

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from textual.geometry import Region
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import STATE_TEXT, Fact, FactKind, NodeState
@@ -295,6 +296,6 @@ async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers
 
 async def test_the_toast_on_unchecked_writes_calls_a_node_by_its_name(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
-        board.app.state.names = {node: f"node-{number}" for number, node in enumerate(screen_story.NODES, 1)}
+        board.app.state.names = NodeNames({node: f"node-{number}" for number, node in enumerate(screen_story.NODES, 1)})
         await board.emit(VerificationEnded("write-1u", Verification(5, unread=5, note="not read: :6100 (down)")))
         assert any("not read: node-1 (down)" in toast for toast in board.toasts())

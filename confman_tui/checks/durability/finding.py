@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
-from confman_tui.clients.node_names import full_name
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding, FindingStatus
@@ -51,7 +49,7 @@ def durability_finding(verification: Verification) -> Finding:
     return Finding.of_check(CHECK, status, statement, metrics={name: getattr(v, name) for name in names})
 
 
-def violations_text(result: Verification, name_of: Callable[[str], str] = full_name) -> str:
+def violations_text(result: Verification, name_of: NodeNames = NO_NAMES) -> str:
     missing = ((result.lost - result.unreadable, "lost"), (result.unreadable, "unreadable"))
     phrases = [f"{counted(count, 'acknowledged write')} {how}" for count, how in missing if count]
     if phrases and (details := _kinds_of_lost_writes(result)):

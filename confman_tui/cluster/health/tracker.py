@@ -23,6 +23,7 @@ from msgspec import structs
 from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import Conflicts, ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
@@ -31,6 +32,7 @@ from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, N
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
 from confman_tui.cluster.health.member_evidence import MemberAssessor
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Role
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
@@ -156,6 +158,9 @@ class HealthTracker:
         if not self.chosen_names:
             return health
         return _with_own_names(health, {name: self._own_names.get(url, "") for url, name in self.chosen_names.items()})
+
+    def node_names(self, view: ClusterView) -> NodeNames:
+        return NodeNames({**display_names(view.membership.endpoints, self.assess(view)), **self.chosen_names})
 
     def _assess(self, view: ClusterView) -> ClusterHealth:
         with self._lock:

@@ -47,3 +47,9 @@ def wrapped(text: str, width: int, first: str = "", hang: str = "") -> list[str]
     if text.strip() and cell_width(first + text) <= width:
         return [first + text.rstrip()]
     return packed(_UNBREAKABLE.findall(text), width, " ", first, hang)
+
+
+def one_line(text: str, max_chars: int = 200) -> str:
+    """Make untrusted text safe for one terminal line: control characters become ``?``, and long text is cut."""
+    clean = "".join(c if c.isprintable() else "?" for c in text[: max_chars + 1])
+    return clean if len(clean) <= max_chars else clean[: max_chars - 1] + "…"

@@ -5,7 +5,7 @@ Each sentence needs events that show it, and is left out if there is nothing to 
 
 from __future__ import annotations
 
-from confman_tui.clients.node_names import NodeNamer
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, RejectionReason, StepDownReason
@@ -30,7 +30,7 @@ _LONG_STALL_S = 2.0
 """A client stall that outlasts the write downtime by this much is worth advice of its own."""
 
 
-def detail_sentences(election: Election, name_of: NodeNamer) -> list[str]:
+def detail_sentences(election: Election, name_of: NodeNames) -> list[str]:
     sentences = (
         _faults_text(election, name_of),
         _winner_text(election, name_of),
@@ -50,7 +50,7 @@ def what_to_try_text(election: Election) -> str:
     return "; ".join(filter(None, (advice, _ADVICE_ON_STALL if has_long_stall else "")))
 
 
-def _faults_text(election: Election, name_of: NodeNamer) -> str:
+def _faults_text(election: Election, name_of: NodeNames) -> str:
     faults = [
         format_fault(FaultKind(fault.kind), name_of(fault.node), fault.amount, fault.peer and name_of(fault.peer))
         for fault in election.context.earlier_faults
@@ -65,7 +65,7 @@ def _timeout_text(election: Election) -> str:
     return f"The election timeout is set to {timeout_ms[0]}–{timeout_ms[1]} ms."
 
 
-def _winner_text(election: Election, name_of: NodeNamer) -> str:
+def _winner_text(election: Election, name_of: NodeNames) -> str:
     win = final_win(election)
     if win is None or election.new_leader is None or election.stalled or election.is_restart:
         return ""
@@ -82,7 +82,7 @@ def _winner_text(election: Election, name_of: NodeNamer) -> str:
 
 
 def _candidacy_text(
-    election: Election, win: ElectionEvent, events: tuple[ElectionEvent, ...], name_of: NodeNamer
+    election: Election, win: ElectionEvent, events: tuple[ElectionEvent, ...], name_of: NodeNames
 ) -> str:
     """Say what set the winner apart. That it was the first or the only one needs all events of all nodes."""
     campaigns = [event for event in events if event.kind is ElectionEventKind.CAMPAIGN and event.term == win.term]
@@ -108,7 +108,7 @@ def _first_to_time_out(election: Election) -> str | None:
     return next((timeout.node for timeout in timeouts if timeout.node != election.old_leader), None)
 
 
-def _old_leader_text(election: Election, name_of: NodeNamer) -> str:
+def _old_leader_text(election: Election, name_of: NodeNames) -> str:
     """Say for how long a leader that kept running took itself for the leader, unless it gave up at once."""
     own = [event for event in election.events if event.node == election.old_leader]
     elected_s = times_of(election).elected_s

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.clients.node_names import NodeNamer, node_display_name
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.core.text.numbers import counted, name_list
@@ -20,7 +20,7 @@ _SAME_MOMENT_S = 0.5
 _ROUTINE_DELAYS = frozenset({DelayKind.TIMEOUT, DelayKind.DETECTION, DelayKind.VOTING})
 
 
-def explanation_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+def explanation_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     """Return the explanation; empty for an election without a record."""
     if election.restart_away_s is not None:
         return f"{restart_text(election.restart_away_s).capitalize()}."
@@ -50,7 +50,7 @@ def _has_stepped_down(election: Election) -> bool:
     return any(event.kind is ElectionEventKind.STEP_DOWN for event in election.events)
 
 
-def _start_text(election: Election, name_of: NodeNamer) -> str:
+def _start_text(election: Election, name_of: NodeNames) -> str:
     if election.fault is not None:
         return _fault_text(election, election.fault, name_of) if election.events else ""
     if election.shown_diagnosis is None:
@@ -67,7 +67,7 @@ def election_advice_text(election: Election) -> str:
     return advice_text(election.diagnosis, has_logs=has_logs, was_replaced=not election.stalled)
 
 
-def _fault_text(election: Election, fault: Fault, name_of: NodeNamer) -> str:
+def _fault_text(election: Election, fault: Fault, name_of: NodeNames) -> str:
     done = fault.kind.traits.past_tense
     faults = (event for event in election.events if event.kind is ElectionEventKind.FAULT)
     hit = {event.node for event in faults if event.reason == fault.kind and abs(event.at_s) <= _SAME_MOMENT_S}
@@ -103,7 +103,7 @@ def _phase_text(delay: ElectionDelay, times: ElectionTimes, node: str) -> str:
     return f"the winner, {node}, was slow to serve, which cost {times.serving_s - times.elected_s:.2f} s"
 
 
-def _delay_text(delay: ElectionDelay, times: ElectionTimes, name_of: NodeNamer) -> str:
+def _delay_text(delay: ElectionDelay, times: ElectionTimes, name_of: NodeNames) -> str:
     """Return a clause that does not begin with a node's name, since its first letter may become a capital."""
     length = f"{delay.seconds:.2f} s"
     if delay.kind in (DelayKind.TIMEOUT, DelayKind.DETECTION) and times.elected_s is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.clients.node_names import NodeNamer
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
@@ -64,7 +64,7 @@ _DISK = (SymptomKind.SLOW_FSYNC, SymptomKind.SLOW_APPLY)
 _OF_OVERLOAD = (SymptomKind.LONG_SNAPSHOT, SymptomKind.SLOW_APPLIES_EVERYWHERE, SymptomKind.BUSY_CPU)
 
 
-def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer, *, was_replaced: bool = True) -> str:
+def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames, *, was_replaced: bool = True) -> str:
     """Return a sentence without its full stop. ``was_replaced`` is False for a stall, or downtime under one leader."""
     leader = name_of(diagnosis.leader) if diagnosis.leader else "The leader"
     if diagnosis.is_unknown:
@@ -103,7 +103,7 @@ def _observed_text(diagnosis: ElectionDiagnosis, was_replaced: bool) -> str:
     return "lost its leadership although it responded" if was_replaced else "was not seen to lead for a while"
 
 
-def _alternatives_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
+def _alternatives_text(diagnosis: ElectionDiagnosis, name_of: NodeNames) -> str:
     measured = {Cause.OVERLOAD: diagnosis.symptom(*_OF_OVERLOAD), Cause.SLOW_DISK: diagnosis.symptom(*_DISK)}
     texts = []
     for cause in diagnosis.causes:
@@ -116,7 +116,7 @@ def _alternatives_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
     return f"either {', '.join(texts[:-1])}, or {texts[-1]}"
 
 
-def evidence_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
+def evidence_text(diagnosis: ElectionDiagnosis, name_of: NodeNames) -> str:
     return "; ".join(symptom_text(symptom, name_of) for symptom in diagnosis.evidence)
 
 

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
-from confman_tui.clients.node_names import NodeNamer, full_name
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import (
     REFUSES_CLIENTS,
@@ -52,7 +50,7 @@ _REJECTION_TEXTS: dict[str, str] = {
 }
 
 
-def election_event_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
+def election_event_text(event: ElectionEvent, election: Election, name_of: NodeNames) -> str:
     """Return what the event's node did, without that node's name: ``campaigns for term 3``."""
     if event.reason == REFUSES_CLIENTS:
         return "refuses clients, but still runs"
@@ -62,7 +60,7 @@ def election_event_text(event: ElectionEvent, election: Election, name_of: NodeN
     return text
 
 
-def _action_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
+def _action_text(event: ElectionEvent, election: Election, name_of: NodeNames) -> str:
     peer = "another node" if event.peer is None else name_of(event.peer)
     in_term = "" if event.term is None else f" in term {event.term}"
     for_term = "" if event.term is None else f" for term {event.term}"
@@ -91,7 +89,7 @@ def _win_text(win: ElectionEvent, voters: int) -> str:
     return f"{text} with {win.votes} of {voters} votes" if win.votes <= voters else f"{text} with {win.votes} votes"
 
 
-def hidden_votes_text(election: Election, name_of: Callable[[str], str] = full_name) -> str:
+def hidden_votes_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     """Return a sentence on why a finished election shows no votes; empty if it shows them, or had none."""
     if election.new_leader is None or election.stalled or election.is_restart:
         return ""

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.node_logs import LogSource, LogState
 
 _WHY_AND_HOW = {
@@ -22,7 +23,7 @@ _WHY_AND_HOW = {
 }
 
 
-def unread_logs_text(sources: Sequence[LogSource], name_of: Callable[[str], str]) -> str:
+def unread_logs_text(sources: Sequence[LogSource], name_of: NodeNames) -> str:
     """Return sentences on why logs are not followed, and how to get them; empty if all are."""
     sentences = []
     for state, why_and_how in _WHY_AND_HOW.items():
@@ -31,7 +32,7 @@ def unread_logs_text(sources: Sequence[LogSource], name_of: Callable[[str], str]
     return " ".join(sentences)
 
 
-def followed_logs_text(sources: Sequence[LogSource], name_of: Callable[[str], str], *, saves_lines: bool) -> str:
+def followed_logs_text(sources: Sequence[LogSource], name_of: NodeNames, *, saves_lines: bool) -> str:
     names = ", ".join(name_of(source.node) for source in sources)
     paths = ", ".join(path for source in sources for path in source.paths)
     saved = "lines are saved too" if saves_lines else "no line is saved"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.clients.node_names import NodeNamer
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import rough_seconds
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
 
@@ -42,7 +42,7 @@ _TEXTS = {
 }
 
 
-def symptom_text(symptom: Symptom, name_of: NodeNamer) -> str:
+def symptom_text(symptom: Symptom, name_of: NodeNames) -> str:
     """Return a clause, which may begin with a node's name."""
     value = symptom.value or 0.0
     return _TEXTS[symptom.kind].format(

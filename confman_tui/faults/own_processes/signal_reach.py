@@ -21,7 +21,6 @@ from pathlib import Path
 
 import psutil
 
-from confman_tui.clients.addresses import port_of
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.core.machine.processes import PROCESS_ERRORS, output_of_tool
 from confman_tui.settings.faults.kinds import FaultKind
@@ -37,15 +36,13 @@ _FOREGROUND_GROUP_FIELD = 5
 """In ``/proc/PID/stat``, counted from the field after the name."""
 
 
-def reach_warning(kind: FaultKind, node: str, pid: int, listening: Mapping[str, psutil.Process]) -> str:
+def reach_warning(kind: FaultKind, pid: int, listening: Mapping[str, psutil.Process]) -> str:
     """Return a warning if the signal to the node's process may reach further, or "". ``listening`` has the process at
     each node's address."""
     with suppress(*PROCESS_ERRORS):
         process = psutil.Process(pid)
         if kind is FaultKind.PAUSE and _is_foreground_job(process):
-            return (
-                f"The node on port {port_of(node)} is a foreground job: a pause makes its shell run the next command."
-            )
+            return f"The node with pid {pid} is a foreground job: a pause makes its shell run the next command."
         others = [other for other in listening.values() if other.pid != pid]
         if kind.ends_process and (runner := _shared_runner(process, others)) is not None:
             name = printable_line(runner.name())

@@ -13,6 +13,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.checks.reads.finding import RegisterReadsChecked
 from confman_tui.checks.values import CHECK as VALUES
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -22,7 +23,6 @@ from confman_tui.results.findings import measured_runs
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.labels import in_present_words
-from confman_tui.results.shown_names import NodeNames, verification_note
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.tree import AnyResult, runs_in
@@ -98,7 +98,7 @@ def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:
     if v.stale:
         yield f"{counted(v.stale, 'write')} reached a node only seconds later"
     if v.note:
-        yield verification_note(v, names)
+        yield names.in_quoted_text(v.note)
         return
     for absent in v.without:
         yield f"checked without {names(absent.node)} ({absent.why})"

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from confman_tui.checks.alarms import blocking_alarms
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.core.errors import (
     EXIT_INCONCLUSIVE,
@@ -27,7 +28,6 @@ from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.series_text import step_value_text
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import Verdict, VerdictReason, verdict_of

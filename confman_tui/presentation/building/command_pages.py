@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import groupby
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
 from confman_tui.presentation.building.headline import badge_of, was_stopped
@@ -15,7 +16,6 @@ from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, T
 from confman_tui.results.command import CommandResult, Part
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import reasons_of
 
 _COMMAND = "command"

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.monitoring_text import monitoring_requests_text, polling_text
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.storage.runs.run_data import RunData
 
 _LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.details import detail_sentences, what_to_try_text
@@ -15,7 +16,6 @@ from confman_tui.presentation.page import ElectionGallery, Remark, Section, Tabl
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
 from confman_tui.results.model import DrillRound
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incident_text import election_cause_text, election_outcome_text, election_text
 from confman_tui.results.timeline.incidents import election_cost_s
 

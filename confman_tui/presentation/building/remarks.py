@@ -10,6 +10,7 @@ from typing import Any
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.values import CHECK as VALUES
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.core.text.numbers import name_list
 from confman_tui.history.finding import Finding, FindingStatus
@@ -21,7 +22,6 @@ from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.presentation.tables.node_work import busy_applying_note, node_timings_note
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import VerdictReason, label_of
 

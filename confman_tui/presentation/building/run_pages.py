@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INTERRUPTED
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
@@ -34,7 +35,6 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text, think_time_text
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
 from confman_tui.results.timeline.incident_text import Incident, IncidentKind

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.core.text.numbers import clock_time
 from confman_tui.elections.election import Election
 from confman_tui.presentation.building import ci_cases
@@ -30,7 +32,6 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
-from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.suites import SUITE
 from confman_tui.results.timeline.incident_text import Incident, IncidentKind, fault_text
 from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents

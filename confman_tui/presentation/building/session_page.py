@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
@@ -26,7 +27,6 @@ from confman_tui.presentation.page import Headline, Remark, ResultPage, Section,
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
 from confman_tui.results.timeline.incidents import time_in_run_text

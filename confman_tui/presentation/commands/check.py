@@ -16,6 +16,7 @@ from confman_tui import __version__
 from confman_tui.checks.durability.read_back import BEHIND, read_back_keys
 from confman_tui.checks.durability.rules import KeyState
 from confman_tui.checks.linearizability import check_linearizable
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
@@ -30,7 +31,6 @@ from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, ter
 from confman_tui.results.formatting import one_line
 from confman_tui.results.reasons.statements import RunDidNotPass
 from confman_tui.results.related_runs import PARENT_KINDS
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.settings import Settings
 from confman_tui.storage.files.formats import to_json

@@ -10,6 +10,7 @@ from itertools import cycle, groupby, starmap
 from math import ceil
 from operator import itemgetter
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.presentation.graphs.gap_reasons import GapReason, Slot, gap_reasons, unpolled_periods
@@ -19,10 +20,9 @@ from confman_tui.presentation.graphs.graph import Span as Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import NodeNamer, one_line
+from confman_tui.results.formatting import one_line
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.timeline.incident_text import Incident, outage_text
 from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -179,7 +179,7 @@ def _raft_roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:
     return roles
 
 
-def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of: NodeNamer) -> Iterator[Lane]:
+def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of: NodeNames) -> Iterator[Lane]:
     names = [name_of(node) for node in roles.nodes]
 
     def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
@@ -200,7 +200,7 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
     yield from (lane(name, track, partial(was, name)) for name, track in zip(names, roles.nodes.values(), strict=True))
 
 
-def _downtime_span(outage: Outage, origin: float, end: float, name_of: NodeNamer) -> Span:
+def _downtime_span(outage: Outage, origin: float, end: float, name_of: NodeNames) -> Span:
     start_s = max(outage.start - origin, 0.0)
     end_s = min(outage.end, end) - origin
     return Span(

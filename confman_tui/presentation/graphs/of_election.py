@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import ClientStall
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted, seconds
 from confman_tui.elections.election import Election
@@ -30,7 +31,6 @@ from confman_tui.presentation.graphs.election_lanes import (
     writes_lane,
 )
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incident_text import election_cause_text, stalled_writes_text
 
 _MARGIN_SHARE = 0.05

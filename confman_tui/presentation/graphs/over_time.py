@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from itertools import cycle
 from typing import TypeVar
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.graph import Line, Point
@@ -98,7 +99,7 @@ class StreamGraphDefinition:
     """Returns a short status text; empty if the sample has nothing for this graph."""
 
     def lines(
-        self, samples: Sequence[StreamSample], origin: float, name_of: Callable[[str], str], roles: Sequence[str]
+        self, samples: Sequence[StreamSample], origin: float, name_of: NodeNames, roles: Sequence[str]
     ) -> list[Line]:
         """Return a latency line (ms) per node, with gaps where the node has no samples. x is in seconds from the epoch
         time ``origin``; ``name_of`` gives a node's display name, and ``roles`` are the lines' colour keys."""

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.silence import MIN_DOWNTIME_S
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
 from confman_tui.elections.record.phases import won_s
@@ -21,7 +22,6 @@ from confman_tui.presentation.tables.phase_columns import (
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import rounded
 from confman_tui.results.model import DrillRound
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
     distribution,
     downtimes,

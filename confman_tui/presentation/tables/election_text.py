@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, name_list, seconds, two_decimals
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
@@ -16,10 +17,8 @@ from confman_tui.presentation.tables.phase_columns import (
     phase_columns,
 )
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.shown_names import NodeNames
 
 _TIME_FORMAT = "%a %H:%M:%S"
 _LEADER_STATES: dict[tuple[DiagnosedCause, ...], str] = {
@@ -39,7 +38,7 @@ def term_change_text(election: Election, separator: str = " to ") -> str:
     return f"{election.term_before}{separator}{election.term_after}"
 
 
-def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> str:
+def short_cause(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     """Return a short label for what caused the election and on which node, such as ``kill :6100``."""
     if election.fault is not None:
         return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import count, milliseconds, per_cent
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.node_timings import TIMING_LABELS, node_busy_applying, node_timings_of, timing_text
-from confman_tui.results.shown_names import NodeNames
 
 
 def node_timings_note(result: ScenarioResult) -> str:

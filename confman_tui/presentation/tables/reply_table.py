@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count
 from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.failure_rows import shown_error_text
@@ -15,7 +16,6 @@ from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import time_in_run_text
 from confman_tui.results.tree import runs_in
 

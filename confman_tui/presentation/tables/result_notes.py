@@ -7,6 +7,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.core.text.numbers import counted, exact_per_cent, milliseconds, plural_s, rate, seconds, three_digits
 from confman_tui.load.metrics.failure_rows import texts_of_cause
@@ -14,7 +15,6 @@ from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.load.run_model.outcome import NodeOutcome
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
-from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
@@ -51,7 +51,7 @@ def read_routing_text(reads: ReadRouting | None) -> str:
     return "" if reads is None or reads is ReadRouting.ALL else f"reads from {READ_TARGET_LABELS[reads]}"
 
 
-def read_distribution_notes(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> list[str]:
+def read_distribution_notes(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> list[str]:
     """Return a note on which nodes served the reads; no note if several users spread their reads over all nodes."""
     if result.reads is None or (result.reads is ReadRouting.ALL and result.users != 1):
         return []
@@ -63,7 +63,7 @@ def read_distribution_notes(result: ScenarioResult, name_of: NodeNamer = node_di
     return [f"{label}: {shares}" if label else f"reads from {shares}"]
 
 
-def _read_shares_text(nodes: Sequence[NodeOutcome], name_of: NodeNamer) -> str:
+def _read_shares_text(nodes: Sequence[NodeOutcome], name_of: NodeNames) -> str:
     if len(nodes) == 1:
         return name_of(nodes[0].node)
     whole = sum(node.reads for node in nodes)
@@ -288,7 +288,7 @@ def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True)
     return f"{what} for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
 
 
-def read_outage_texts(availability: Sequence[NodeAvailability], load_reads: bool, name_of: NodeNamer) -> list[str]:
+def read_outage_texts(availability: Sequence[NodeAvailability], load_reads: bool, name_of: NodeNames) -> list[str]:
     return [
         f"{name_of(one.node)} {text}" for one in availability if (text := read_outage_text(one, load_reads=load_reads))
     ]

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import exact_per_cent, milliseconds, rate, three_digits
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.run_tables import operations_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import NodeNamer, one_line
+from confman_tui.results.formatting import one_line
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
@@ -87,7 +88,7 @@ def _failure_count_text(count: int, requests: int) -> str:
     return f"{count:,} ({exact_per_cent(count, requests)})" if count else "0"
 
 
-def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNamer) -> list[str]:
+def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNames) -> list[str]:
     found = peak_throughput_lines(results)
     for result in results:
         texts = [

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.core.text.numbers import (
     UNKNOWN_TEXT,
@@ -31,11 +32,9 @@ from confman_tui.presentation.tables.result_notes import (
     users_note,
 )
 from confman_tui.presentation.tables.table import NO_TABLE, NameValueRow, Table, Tone
-from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
 from confman_tui.results.statistics.noise import relative_margin_text, shown_interval
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.thresholds.text import threshold_glyph, threshold_state_text
@@ -165,7 +164,7 @@ def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
     return relative_margin_text(spread.ci95_high / spread.mean - 1, sign="")
 
 
-def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
+def node_times_table(result: ScenarioResult, name_of: NodeNames) -> Table:
     rows = [
         (name_of(time.node), *(f"{time_s:.1f}" for time_s in (time.down_s, time.not_ready_s, time.behind_s)))
         for time in result.node_times
@@ -181,7 +180,7 @@ def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, tot
     return Table("Failures by cause", ("cause", "requests", "of all"), rows, optional_columns=("of all",))
 
 
-def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
+def node_requests_table(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> Table:
     """Tabulate each node's request metrics, or only its request count if the result has no metrics by node."""
     outcome = result.outcome
     if not outcome.by_node:
@@ -220,7 +219,7 @@ def _request_metrics_table(
     )
 
 
-def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row_noun: str = "node") -> Table:
+def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNames, row_noun: str = "node") -> Table:
     """Tabulate only each node's request count and its share of all requests."""
     sent = sum(per_node.values())
     rows = [(name_of(node), count(many), exact_per_cent(many, sent)) for node, many in sorted(per_node.items())]
@@ -228,7 +227,7 @@ def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row
 
 
 def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
-    return requests_per_node_table(per_member, lambda name: name or _UNKNOWN_MEMBER, "member")
+    return requests_per_node_table(per_member, NodeNames({"": _UNKNOWN_MEMBER}), "member")
 
 
 def thresholds_table(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Table:
@@ -252,7 +251,7 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
-    note = verification_note(v, name_of)
+    note = name_of.in_quoted_text(v.note)
     broken = [_broken_write_row(write, name_of) for write in v.broken[:_MAX_TABLE_NOTES]]
     notes = [note] if v.conclusive else []
     if (more := max(len(v.broken), v.lost + v.diverged + v.phantom) - len(broken)) > 0:
@@ -303,7 +302,7 @@ def _coverage_rows(v: Verification, in_warmup: int) -> list[NameValueRow]:
 
 
 def resource_usage_table(
-    use: GeneratorUse | None, name_of: NodeNamer = node_display_name, title: str = "Generator and nodes"
+    use: GeneratorUse | None, name_of: NodeNames = NO_NAMES, title: str = "Generator and nodes"
 ) -> Table:
     if use is None:
         return NO_TABLE
@@ -319,7 +318,7 @@ def resource_usage_table(
     return Table(title, ("", "mean", "max"), rows)
 
 
-def node_cpu_table(use: GeneratorUse | None, name_of: NodeNamer) -> Table:
+def node_cpu_table(use: GeneratorUse | None, name_of: NodeNames) -> Table:
     """Tabulate the part of `resource_usage_table` that is about the cluster."""
     return resource_usage_table(use and replace(use, gauges={}, worker_cpu={}), name_of, "Nodes")
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.history.example import Example
-from confman_tui.results.shown_names import NodeNames
 
 _LABEL_BY_SAVED_WORD = {
     r"1 write different": "1 key differs",

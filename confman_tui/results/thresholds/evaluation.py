@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.unobserved import own_stalls_among
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
@@ -20,7 +21,6 @@ from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.results import lower_bounds
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
 from confman_tui.results.thresholds.bounds import as_lower_bound, check_value, threshold_result
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
@@ -273,7 +273,7 @@ def _verification_value(
         return float(count), ""
     if not verified.asked:
         return None, "the writes were not verified (--verify off)"
-    return None, f"the writes could not be checked: {verification_note(verified, names) or 'nothing was read back'}"
+    return None, f"the writes could not be checked: {names.in_quoted_text(verified.note) or 'nothing was read back'}"
 
 
 def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:

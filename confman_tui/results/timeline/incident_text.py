@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
@@ -17,8 +18,6 @@ from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text,
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import NodeNamer as NodeNamer
-from confman_tui.results.formatting import node_display_name
 from confman_tui.results.number import duration, format_number
 from confman_tui.settings.faults.kinds import format_fault
 
@@ -48,7 +47,7 @@ class Incident:
     """The injected fault that caused an election or write downtime."""
 
 
-def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
+def unobserved_text(interval: Unobserved, name_of: NodeNames = NO_NAMES) -> str:
     what = f"{name_of(interval.node)} not observed" if interval.node else "not observed"
     how_long = "from now on" if interval.end is None else f"for {interval.seconds:.1f} s"
     return f"{what} {how_long}: {interval.cause_text}"
@@ -67,13 +66,13 @@ def generator_bound_text(bound: GeneratorBound) -> str:
     return f"{bound.bottleneck.label}: {bound.reason}"
 
 
-def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:
+def fault_text(fault: Fault, name_of: NodeNames = NO_NAMES) -> str:
     node = name_of(fault.node) if fault.node else "a node"
     peer = fault.peer and name_of(fault.peer)
     return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
 
 
-def election_cause_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+def election_cause_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
     if election.fault is not None:
         return fault_text(election.fault, name_of)
@@ -92,7 +91,7 @@ def saved_cause_text(election: Election) -> str:
     return ": ".join(filter(None, (word, election.evidence)))
 
 
-def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+def election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     """Return the outcome with the explanation or, without one, with the cause."""
     outcome = election_outcome_text(election, name_of)
     if election.restart_away_s is not None:
@@ -103,7 +102,7 @@ def election_text(election: Election, name_of: NodeNamer = node_display_name) ->
     return with_advice(f"{outcome}. {explanation}", election_advice_text(election))
 
 
-def election_outcome_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+def election_outcome_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if election.is_restart and election.new_leader is not None:
         term = "" if election.term_after is None else f" term {election.term_after}"
         return f"{name_of(election.new_leader)} leads{term}"
@@ -122,13 +121,13 @@ def election_outcome_text(election: Election, name_of: NodeNamer = node_display_
     return f"{text} after {times.elected_s:.2f} s{serving}"
 
 
-def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+def stalled_writes_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
     nodes = name_list(map(name_of, (election.stuck_on or "").split()))
     return f"{some} stalled for {election.stuck_s:.1f} s on {nodes}"
 
 
-def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
+def outage_text(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
     length = duration(outage.seconds, outage.uncertainty_s, unfinished=outage.is_lower_bound)
     text = f"write downtime {format_number(length)}"
     text += ", until the end of the run" if outage.lasting else ""
@@ -138,12 +137,12 @@ def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     return "; ".join(filter(None, (text, outage.why, outage_cause(outage, name_of))))
 
 
-def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer = node_display_name) -> str:
+def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames = NO_NAMES) -> str:
     sentence = diagnosis_text(diagnosis, name_of, was_replaced=False)
     return with_advice(f"{sentence}.", advice_text(diagnosis, has_logs=False, was_replaced=False))
 
 
-def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
+def outage_cause(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
     """Return what began the outage. Early versions saved a later fault too, and ``cause`` may be a later election's."""
     if outage.fault is not None:
         return "" if outage.began_before(outage.fault.at) else fault_text(outage.fault, name_of)
@@ -154,7 +153,7 @@ def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     return outage.cause.removeprefix(f"{ElectionCause.NODE_GONE.text}: ")
 
 
-def recovery_text(recovery: NodeRecovery, name_of: NodeNamer = node_display_name) -> str:
+def recovery_text(recovery: NodeRecovery, name_of: NodeNames = NO_NAMES) -> str:
     cost = recovery_impact_text(recovery) if recovery.over else "the run ended before the recovery was measured in full"
     return f"{name_of(recovery.node)} back: {'; '.join(filter(None, (recovery_steps_text(recovery), cost)))}"
 

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact
 from confman_tui.core.text.numbers import name_list, seconds
@@ -15,7 +16,6 @@ from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.timeline.incident_text import (
     Incident,
     IncidentKind,

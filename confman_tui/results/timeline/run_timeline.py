@@ -9,9 +9,11 @@ from copy import copy
 from dataclasses import replace
 from itertools import takewhile
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.cluster.unobserved import Unobserved
@@ -23,7 +25,6 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
 from confman_tui.results.seconds_bucket import SlicedSecond
-from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
     ClusterRestarted,

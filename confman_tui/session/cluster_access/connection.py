@@ -109,7 +109,15 @@ class ClusterConnection(MonitoredCluster):
         self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, report, clock, self.start_child)
         """None unless this program runs the nodes."""
         own_name_of = self.monitor.view_machine.names.own_name
-        self._own_nodes = OwnNodeMonitor(settings, self.system.facts.name, own_name_of, report, clock, self.start_child)
+        self._own_nodes = OwnNodeMonitor(
+            settings,
+            self.system.facts.name,
+            own_name_of,
+            report,
+            clock,
+            self.start_child,
+            lambda: self.monitor.node_names,
+        )
         if self.demo is not None:
             self.monitor.is_relay_stopped = self.demo.is_relay_stopped
         self.node_reader = (self.node_monitor or self._own_nodes).reader

@@ -10,13 +10,13 @@ from msgspec import structs
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
 from confman_tui.checks.examples.surroundings import log_step, telling_lines
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import Evidence, Finding
 from confman_tui.results.hunt.model import Happening, ViolationKind
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.wording.finding_text import read_statement, statement_text
 from confman_tui.wording.of_examples import event_text

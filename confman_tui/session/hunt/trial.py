@@ -8,6 +8,7 @@ from itertools import groupby
 
 from msgspec import structs
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, DemoWithoutFsync
@@ -20,7 +21,6 @@ from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, Viol
 from confman_tui.results.hunt.result import HUNT_WAS_STOPPED
 from confman_tui.results.hunt.violations import MIN_ACKNOWLEDGED_WRITES, obstacle_in, violations_in
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.shown_names import NodeNames, verification_note
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.experiment.fresh_run import FreshRun
@@ -66,7 +66,7 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, pause: Pause | None = Non
         dropped_bytes=dropped_bytes_of(run),
     )
     if not violations:
-        coverage = "" if run.verification is None else verification_note(run.verification, names)
+        coverage = "" if run.verification is None else names.in_quoted_text(run.verification.note)
         return structs.replace(trial, notes=(coverage,) if coverage else ())
     happenings = _happenings(run, violations[0].finding, names)
     notes = _notes_on_files(run, violations[0].kind, names)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.clients.node_names import short_names
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
@@ -122,7 +122,6 @@ class Monitor:
         command_with_node: CommandWithNode | None = None,
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
-        self.short_node_names = short_names(options.nodes)
         system = SYSTEMS[options.access.system]
         self.facts = system.facts
         """The fixed properties of the system under test, such as its title and election timeout."""
@@ -251,6 +250,10 @@ class Monitor:
     def view(self) -> ClusterView:
         return self.view_machine.view(self._clock())
 
+    @property
+    def node_names(self) -> NodeNames:
+        return self.health.tracker.node_names(self.view)
+
     def write_endpoint(self) -> str | None:
         return self.view.write_endpoint
 
@@ -265,10 +268,11 @@ class Monitor:
     def describe_cluster_state(self) -> str:
         """Describe the cluster's state in one line, for a user who waits for a leader."""
         view = self.view
+        name_of = self.node_names
         names_by_state: dict[str, list[str]] = {}
         for node in view.nodes:
             state = STATE_TEXT[node.state] + (f" ({node.detail})" if node.detail else "")
-            names_by_state.setdefault(state, []).append(self.short_node_names[node.node])
+            names_by_state.setdefault(state, []).append(name_of(node.node))
         parts = [f"{' and '.join(names)} {state}" for state, names in names_by_state.items()]
         term = f"term {view.term}; " if view.term is not None else ""
         local_limit = f"{self._why_polls_not_sent}; " if self._why_polls_not_sent else ""
@@ -372,7 +376,6 @@ class Monitor:
         assert read.membership is not None
         before = self.membership
         self.view_machine.membership = read.membership
-        self.short_node_names.update(short_names(self.nodes))
         for fact in membership_changes(before, self.membership, read.at, read.uncertainty_s):
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
@@ -215,7 +214,7 @@ class IncidentTracker(ChangeListener):
     def _warn_of_silent_logs(self, election: Election) -> None:
         if silent := [source for source in election.context.unread_logs if source.state is LogState.COMMAND_SILENT]:
             self._has_warned_of_silent_logs = True
-            self._emit(NoticeGiven(Level.WARNING, unread_logs_text(silent, full_name), self._clock()))
+            self._emit(NoticeGiven(Level.WARNING, unread_logs_text(silent, self._monitor.node_names), self._clock()))
 
     def _replace_election(self, election: Election) -> None:
         self.elections = [election if known.origin == election.origin else known for known in self.elections]

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping
 
 from confman_tui.clients.addresses import host_of, port_of
-from confman_tui.clients.node_names import full_name
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.node_logs import LogSource, LogState
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.child_process.start import StartChild
@@ -35,6 +35,7 @@ class OwnNodeMonitor:
         emit: Sink,
         clock: Clock,
         start_child: StartChild,
+        node_names: Callable[[], NodeNames] = lambda: NO_NAMES,
     ) -> None:
         """``own_name_of`` returns what a node calls itself."""
         self.reader = ReaderClient(emit, clock, start_child, saves_lines=settings.logs == "save")
@@ -45,6 +46,7 @@ class OwnNodeMonitor:
         self._command = None if self._is_off else settings.log_cmd
         self._marks = DEFAULT_MARKS.get(system, ())
         self._own_name_of = own_name_of
+        self._node_names = node_names
         self._emit = emit
         self._clock = clock
         self._is_running = False
@@ -117,14 +119,16 @@ class OwnNodeMonitor:
         # A node that is down has not told its names yet.
         refused = [LogSource(node, state) for node, state in self._refused.items() if node in view.responding]
         if refused:
-            self._warn_once("refused", unread_logs_text(refused, full_name))
+            self._warn_once("refused", unread_logs_text(refused, self._node_names()))
 
     def _on_sources(self, read: SourcesRead) -> None:
         self._has_reader_failed = False
         self._read = {source.node: source for source in read.sources}
         for trouble in read.troubles:
             command = shlex.join(redact_secrets(self._command_lines.get(trouble.node, ())))
-            self._warn_once("flood" if trouble.floods else "failure", _trouble_text(trouble, command))
+            self._warn_once(
+                "flood" if trouble.floods else "failure", _trouble_text(trouble, command, self._node_names())
+            )
         self._emit_sources()
 
     def _warn_once(self, topic: str, text: str) -> None:
@@ -156,9 +160,9 @@ class OwnNodeMonitor:
             self._emit(LogSourcesChanged(sources, self._clock(), self._saves_lines))
 
 
-def _trouble_text(trouble: CommandTrouble, command: str) -> str:
+def _trouble_text(trouble: CommandTrouble, command: str, name_of: NodeNames) -> str:
     """Leave out what the command printed, which may be a part of the log."""
-    start = f"the log command for {full_name(trouble.node)}"
+    start = f"the log command for {name_of(trouble.node)}"
     if trouble.floods:
         return (
             f"{start} prints over {MAX_PARSED_LINES_PER_S:,} lines a second, so some are left out; "

@@ -12,10 +12,10 @@ from statistics import median
 
 from confman_tui.clients.errors import RETRYABLE, ThrottledError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, Bottleneck, ConfmanTuiError, Reason
 from confman_tui.results.capacity import MAX_TRIALS, MAX_TRIALS_WITH_ELECTION, RESOLUTION, Capacity, TrialOutcome
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.objective import CapacityObjective
 from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.results.thresholds.text import threshold_failure_text

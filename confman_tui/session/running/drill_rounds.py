@@ -105,7 +105,7 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
     """Run the rounds and the checks. Every fault is undone, whatever happens. Raises ClusterError without a leader."""
     view = host.tracker.log.view
     if view.leader is None:
-        why = why_not_steady(view, host.tracker.writes, plan, host.now())
+        why = why_not_steady(host.tracker.log, host.tracker.writes, plan, host.now())
         raise ClusterError(f"no node leads, so there is no leader to {plan.kind}: {why}")
     drill = _RoundRunner(host, plan)
     while len(drill.results) < plan.rounds and not (host.stopping or drill.halted):
@@ -196,7 +196,7 @@ class _RoundRunner:
         return next((node for node in self._plan.members if node not in restarted and node != leader), leader)
 
     def _why_not_ready_to_inject(self) -> str:
-        unsteady = why_not_steady(self._log.view, self._writes, self._plan, self._host.now())
+        unsteady = why_not_steady(self._log, self._writes, self._plan, self._host.now())
         if unsteady or self._plan.power_cut:
             return unsteady
         return quorum_risk(self._log, self._plan.kind, self._next_target_node())

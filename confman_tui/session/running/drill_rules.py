@@ -7,11 +7,11 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
-from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.measured import MeasuredDowntime
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
@@ -77,18 +77,19 @@ def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:
     return tuple(node for node in view.present if node.state in NO_RESPONSE_STATES)
 
 
-def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now: float) -> str:
-    names = short_names(node.node for node in view.nodes)
+def why_not_steady(log: FaultLog, writes: WriteStream, plan: DrillPlan, now: float) -> str:
+    view = log.view
+    names = log.health.node_names(view)
     for node in view.present:
         if node.state not in HEALTHY_STATES:
-            return f"{names[node.node]} is {STATE_TEXT[node.state]}"
+            return f"{names(node.node)} is {STATE_TEXT[node.state]}"
     if view.leader is None:
         return view.why_no_leader
     for node in view.present:
         if node.names_leader != view.leader:
-            return f"{names[node.node]} does not follow {names.get(view.leader, view.leader)}"
+            return f"{names(node.node)} does not follow {names(view.leader)}"
     if view.leader_since is None or now - view.leader_since < plan.steady_s:
-        return f"{names.get(view.leader, view.leader)} has led for less than {plan.steady_s:g} s"
+        return f"{names(view.leader)} has led for less than {plan.steady_s:g} s"
     seconds = max(1, round(plan.steady_s))
     end = now - WRITES_LAG_S
     rates = [writes.history.count_between(end - back - 1, end - back) for back in range(seconds)]

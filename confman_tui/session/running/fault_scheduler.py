@@ -18,7 +18,6 @@ from confman_tui.core.event_loop import start_task
 from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.schedule.progress import ActiveFault, ScheduleProgress
@@ -289,7 +288,7 @@ class FaultScheduler:
 
     def _warn_of(self, step: FaultStep, what_happened: str, why: str) -> None:
         """``why`` is a refusal's message, which the run saves with addresses."""
-        names = NodeNames(self._log.health.chosen_names)
+        names = self._log.health.node_names(self._log.view)
         self._warn(f"--faults: '{step}' {what_happened}: {names.in_quoted_text(why)}")
 
     def _report_missed_event(self, number: int, missed: MissedEvent) -> None:

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection
 from pathlib import Path
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
 from confman_tui.history.log import OperationLog
@@ -14,7 +15,6 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.events import NodesSampled
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log

@@ -12,6 +12,8 @@ from confman_tui.checks.failed_requests import FailedRequests, election_periods,
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.unobserved import Blindness, Unobserved
@@ -33,7 +35,6 @@ from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import NodeMetrics, ReadRole, ScenarioResult, Trend, read_role_of
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
-from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector

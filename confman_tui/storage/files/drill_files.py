@@ -8,9 +8,9 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui import __version__
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
     RECOVERY_STEPS,
     distributions,

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
@@ -20,7 +21,6 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import from_iso, iso, rounded
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
 from confman_tui.storage.files.formats import to_json, write_rows
 from confman_tui.storage.files.json_fields import copied_fields

@@ -7,10 +7,10 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel, level_of, printable
 from confman_tui.results.formatting import iso
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 
 NODE_LOG_NAME = "nodes.log"

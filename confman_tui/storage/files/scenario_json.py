@@ -10,6 +10,7 @@ from dataclasses import fields, replace
 from typing import Any
 
 from confman_tui.clients.metrics.activity import Durations
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
@@ -24,7 +25,6 @@ from confman_tui.results.metrics import lower_bounds_in, values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, ReadRole, RunSeries, ScenarioResult, read_role_of
 from confman_tui.results.node_timings import node_timings_of, timings_document
 from confman_tui.results.reasons.own_findings import troubles_of
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_from_elections

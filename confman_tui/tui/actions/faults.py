@@ -14,7 +14,6 @@ from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.faults import NodeFaultDialog, fault_offers
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
@@ -47,7 +46,7 @@ class FaultActions(BaseApp):
             self._choose_fault_on(node)
 
     def _choose_fault_on(self, node: str) -> None:
-        name = name_of(node, self.state.names)
+        name = self.state.names(node)
         offers = fault_offers(self.current_frame(), node)
         if not offers:
             self.toast(f"No fault can be injected on {name} now, and none of ours is left to undo.", "warning")
@@ -56,7 +55,7 @@ class FaultActions(BaseApp):
 
     def _choose_follower_and_fault(self) -> None:
         offers = [(kind, node) for node in followers(self.state) for kind in applicable_faults(self.state, node)]
-        self.ask(FaultDialog(tuple(offers), dict(self.state.names)), lambda offer: self._inject_fault(*offer))
+        self.ask(FaultDialog(tuple(offers), self.state.names), lambda offer: self._inject_fault(*offer))
 
     def action_partition(self) -> None:
         """Let the user choose two nodes, and cut the link between them."""
@@ -78,7 +77,7 @@ class FaultActions(BaseApp):
                 self.session.revive()
                 return
             nodes = [plan.node for plan in asking]
-            title = f"restart {', '.join(name_of(node, self.state.names) for node in nodes)}?"
+            title = f"restart {', '.join(self.state.names(node) for node in nodes)}?"
             lines = (_RESTART_TEXT, *(line for plan in plans for line in plan.commands))
             dialog = ConfirmDialog(title, lines, asking[0].warning, "restart")
             self.push_screen(dialog, lambda sure: self.session.revive(confirmed=nodes) if sure else None)
@@ -121,7 +120,7 @@ class FaultActions(BaseApp):
         self._inject_fault(kind, self.state.view.presumed_leader)
 
     def _inject_fault(self, kind: FaultKind, *nodes: str) -> None:
-        what = f"{kind.value} {' from '.join(name_of(node, self.state.names) for node in nodes)}"
+        what = f"{kind.value} {' from '.join(self.state.names(node) for node in nodes)}"
         cause = partial(self.session.cause_fault, kind, *nodes)
         preview = partial(self.session.preview_fault, kind, *nodes)
         description = "The fault, and its undo for later:" if kind in UNDONE_BY else _RESTART_TEXT

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.results.command import CommandResult
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.events import NoticeGiven
 from confman_tui.wording.finding_text import finding_text, notice_text
 

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.presentation.graphs.over_time import (
@@ -19,7 +20,6 @@ from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.columns import ColumnValues, Grid, RequestColumn, failure_rates
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, member_role
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.time_series.store import History
 
 
@@ -30,7 +30,7 @@ class PlotView:
     axis: TimeAxis
     grid: Grid
     history: History
-    names: Mapping[str, str]
+    names: NodeNames
     """The display name of each node, keyed by endpoint."""
     requests: Sequence[RequestColumn | None]
     request_gaps: ColumnGaps
@@ -203,7 +203,7 @@ class StreamPlot(TimePlot):
         ]
         lines = [
             Series(
-                name_of(node, view.names),
+                view.names(node),
                 member_role(place),
                 view.grid.peaks((sample.start, sample.end, latencies(sample).get(node)) for sample in samples),
             )

@@ -11,7 +11,6 @@ from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
-from confman_tui.tui.node_names import name_of
 
 _MIN_MS = 5.0
 """The upper bound of the metrics' smallest histogram bucket; shorter durations are drawn at this height."""
@@ -26,7 +25,7 @@ class HealthPlot(TimePlot):
         leader = history.timeline.roles.leader.latest_value
         lines = [
             Series(
-                ("★ " if node == leader else "") + name_of(node, view.names),
+                ("★ " if node == leader else "") + view.names(node),
                 member_role(place),
                 grid.peaks(
                     (since, until, took * 1000)
@@ -49,7 +48,7 @@ class HeartbeatPlot(TimePlot):
         every = list(chain(*found.values()))
         p99 = " p99" if any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in every) else ""
         lines = [
-            Series(f"fsync{p99} {name_of(node, view.names)}", member_role(place), _peaks_ms(spans, "flushes", grid))
+            Series(f"fsync{p99} {view.names(node)}", member_role(place), _peaks_ms(spans, "flushes", grid))
             for place, (node, spans) in enumerate(found.items())
         ]
         # the heartbeats last, so that no fsync line hides them

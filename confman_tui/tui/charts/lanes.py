@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from rich.cells import cell_len
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.core.text.numbers import format_age, seconds
@@ -79,7 +80,7 @@ class Lanes:
         leader = history.timeline.roles.leader.at(min(axis.now, grid.end))
         lanes = [
             (
-                names.get(node, node),
+                names(node),
                 "leader bold" if node == leader else "label",
                 _node_lane(grid, history, node, leader),
             )
@@ -125,9 +126,9 @@ class Lanes:
         return cells
 
 
-def label_width(names: Mapping[str, str], width: int) -> int:
+def label_width(names: NodeNames, width: int) -> int:
     """Return the width of the label column, including the space after it."""
-    longest = max(map(cell_len, names.values()), default=0)
+    longest = max(map(cell_len, names.by_url.values()), default=0)
     return min(max(longest, len("writes")), max(width * 2 // 5, 6)) + 1
 
 
@@ -238,7 +239,7 @@ def _is_between_users_writes(view: PlotView, cell: int, last_by_user: int, reach
     return cell - last_by_user <= (3 * reach if is_thinking else 1) or any(one and one.writes for one in following)
 
 
-def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> Cells:
+def _term_lane(grid: Grid, history: History, names: NodeNames) -> Cells:
     cells = [BLANK] * grid.cells
     spans = history.timeline.roles.term_leaders.between(
         grid.start, min(grid.end, history.timeline.roles.known_until or grid.end)
@@ -253,7 +254,7 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> Cells:
         following = grid.cell_at(spans[index + 1][0]) if index + 1 < len(spans) else grid.cells
         texts = [f"{term}"]
         if leader is not None:
-            texts.insert(0, f"{term} ★ {clean(names.get(leader, leader))}")
+            texts.insert(0, f"{term} ★ {clean(names(leader))}")
         for label in (text_cells(text, role) for text in texts):
             # One blank before the next term, but none at the right edge.
             if at + len(label) < following + (index + 1 == len(spans)):

@@ -14,7 +14,6 @@ from confman_tui.tui.charts.columns import ColumnValues
 from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.health import gaps_while_idle
 from confman_tui.tui.charts.palette import member_role
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.time_series.samples import OLD_ASSESSMENT_INTERVAL_S
 from confman_tui.tui.time_series.store import History
 
@@ -39,7 +38,7 @@ class NodeMetricPlot(TimePlot):
         grid = view.grid
         lines = [
             Series(
-                name_of(node, view.names),
+                view.names(node),
                 member_role(place),
                 grid.peaks(self._periods(view.history, node, grid.start, grid.end)),
             )

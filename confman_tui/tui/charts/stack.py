@@ -17,6 +17,7 @@ from itertools import accumulate, chain, islice, pairwise, repeat
 
 from msgspec import structs
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
@@ -88,7 +89,7 @@ class TimeStack:
         self.lanes.scale.reset()
 
     def picture(
-        self, axis: TimeAxis, history: History, names: Mapping[str, str], size: tuple[int, int], cursor: int | None
+        self, axis: TimeAxis, history: History, names: NodeNames, size: tuple[int, int], cursor: int | None
     ) -> Picture:
         """Lay out ``size`` (width, height) cells. ``cursor`` is the column to highlight, counted after the labels."""
         if axis.view_key != self._last_view_key:

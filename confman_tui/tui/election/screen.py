@@ -18,7 +18,6 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.events import EventSource
 from confman_tui.presentation.graphs.election_lanes import with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH
 from confman_tui.tui.election.pane import ElectionPane
@@ -150,7 +149,7 @@ class ElectionScreen(Dialog[None]):
         self._last_drawn_inputs = inputs
         is_update = self.election is not None and self.election.origin == election.origin
         self.election = state.own_logs.with_lines(election)
-        picture = election_picture(self.election, number, count, NodeNames(state.known_names), ongoing_until)
+        picture = election_picture(self.election, number, count, state.known_names, ongoing_until)
         if state.earlier is not None and election.origin < state.earlier.until:
             first, *others = picture.title_parts
             picture = replace(picture, title_parts=(f"{first}, {state.earlier.label}", *others))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import ClassVar, cast
 
 from textual.app import ComposeResult
@@ -11,6 +10,7 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import Static
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted
 from confman_tui.load.metrics.failure_groups import FailureGroup
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT
@@ -34,7 +34,7 @@ class FailuresDialog(Dialog[None]):
         Binding("slash", "search", "Search", show=False, id="search"),
     ]
 
-    def __init__(self, row: Row, names: Mapping[str, str]) -> None:
+    def __init__(self, row: Row, names: NodeNames) -> None:
         super().__init__()
         self._row = row
         self._names = names
@@ -108,7 +108,7 @@ class FailuresDialog(Dialog[None]):
 class ReplyDialog(Dialog[None]):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
 
-    def __init__(self, group: FailureGroup, names: Mapping[str, str]) -> None:
+    def __init__(self, group: FailureGroup, names: NodeNames) -> None:
         super().__init__()
         self._group = group
         self._names = names

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -12,11 +12,11 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text import numbers
 from confman_tui.load.metrics.failure_groups import FailureGroup
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, keep_end, pad
 from confman_tui.tui.widgets.lines import Lines
 
@@ -25,8 +25,8 @@ _HEADING = ("requests", "cause", "node", "last seen", "reply")
 _MAX_NODE_WIDTH = 21
 
 
-def node_text(group: FailureGroup, names: Mapping[str, str]) -> str:
-    return name_of(group.node, names) if group.node else UNKNOWN
+def node_text(group: FailureGroup, names: NodeNames) -> str:
+    return names(group.node) if group.node else UNKNOWN
 
 
 def time_text(at: float | None) -> str:
@@ -75,7 +75,7 @@ class FailureList(Lines, can_focus=True):
         rows = self.content_size.height - 1
         return max(rows if len(self.groups) <= rows else rows - 1, 1)
 
-    def show(self, groups: Sequence[FailureGroup], names: Mapping[str, str], empty_text: str) -> None:
+    def show(self, groups: Sequence[FailureGroup], names: NodeNames, empty_text: str) -> None:
         places = {group.identity: place for place, group in enumerate(groups)}
         if self.selected is not None:
             self._cursor = places.get(self.selected.identity, 0)
@@ -126,7 +126,7 @@ class FailureList(Lines, can_focus=True):
         self.action_move(-1)
 
 
-def _table_lines(groups: Sequence[FailureGroup], names: Mapping[str, str]) -> list[str]:
+def _table_lines(groups: Sequence[FailureGroup], names: NodeNames) -> list[str]:
     rows = [_HEADING]
     for group in groups:
         node = keep_end(node_text(group, names), _MAX_NODE_WIDTH)

@@ -12,7 +12,6 @@ from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.faults.relay_advice import can_use_relay
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row, row_of_result
 from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
@@ -252,7 +251,7 @@ def why_drill_unavailable(state: UiState) -> str | None:
             ours = node.node in faulty or (config is not None and config.demo and node.state is NodeState.REFUSED)
             can_undo = ours and not state.why_no_restart.get(node.node)
             way = f"; {shown_key('revive', state.keymap)} brings it back" if can_undo else ""
-            return f"A drill needs every node: {name_of(node.node, state.names)} is {STATE_TEXT[node.state]}{way}."
+            return f"A drill needs every node: {state.names(node.node)} is {STATE_TEXT[node.state]}{way}."
     return None
 
 
@@ -299,7 +298,7 @@ def _why_nothing_to_undo(state: UiState) -> str | None:
         return "No node is down, paused or isolated by us."
     if not all(state.why_no_restart.get(node) for node in faulty):
         return None
-    return f"{name_of(faulty[0], state.names)} can't be started from here: {state.why_no_restart[faulty[0]]}."
+    return f"{state.names(faulty[0])} can't be started from here: {state.why_no_restart[faulty[0]]}."
 
 
 def _why_no_target(action: str, state: UiState, view: ClusterView, selected_node: str | None) -> str | None:

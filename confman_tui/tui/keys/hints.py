@@ -11,7 +11,6 @@ from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.border import BorderKeys
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RARE_RANK, RUN_ACTION_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.layout import Pane
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.ui_state import UiState
 
 AvailabilityCheck = Callable[[str, KeyContext], str | None]
@@ -46,14 +45,14 @@ def key_bar_label(action: Action, context: KeyContext) -> str:
 def _label_for_nodes(action: str, context: KeyContext) -> str | None:
     state = context.state
     if action == "pause" and (paused := state.nodes_with_fault(FaultKind.PAUSE)):
-        return f"resume {name_of(paused[0], state.names)}"
+        return f"resume {state.names(paused[0])}"
     if action == "revive":
         # the word that the event log will use, such as "heal" for an isolation
         undoings = {UNDONE_BY[one.kind].value for one in state.last_fault_by_node.values() if one.kind in UNDONE_BY}
         return "undo faults" if len(undoings) > 1 else next(iter(undoings), None)
     if context.selected_node is None:
         return None
-    name = name_of(context.selected_node, state.names)
+    name = state.names(context.selected_node)
     return {"details": "open", "fault": f"fault on {name}", "logs": "log"}.get(action)
 
 

@@ -11,7 +11,6 @@ from textual.events import Key
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
@@ -57,7 +56,7 @@ def fault_offers(frame: Frame, node: str) -> list[FaultOffer]:
     offers = [_offer(undo, node) for undo in dict.fromkeys(UNDONE_BY[kind] for kind in own)]
     for fault in active:
         if fault.peer == node:  # a partition is undone at the end that it was injected on
-            text = f"restore the Raft links of {name_of(fault.node, state.names)}, also to this node"
+            text = f"restore the Raft links of {state.names(fault.node)}, also to this node"
             offers.append(FaultOffer(FaultKind.HEAL, (fault.node,), text))
     for kind in () if is_down else state.config.faults:
         if kind is FaultKind.PARTITION:
@@ -78,7 +77,7 @@ def _partition_offers(state: UiState, active: Sequence[Fault], node: str) -> Ite
     for peer in state.view.responding:
         if peer != node and {node, peer} not in map(set, cut_links):
             ends = (peer, node) if is_a_first_end else (node, peer)  # a node is the first end of one partition at most
-            yield FaultOffer(FaultKind.PARTITION, ends, f"cut its Raft link with {name_of(peer, state.names)}")
+            yield FaultOffer(FaultKind.PARTITION, ends, f"cut its Raft link with {state.names(peer)}")
 
 
 class NodeFaultDialog(ChoiceDialog[FaultOffer]):

@@ -16,7 +16,6 @@ from confman_tui.core.text.numbers import short_milliseconds
 from confman_tui.load.run_model.sample import NodeSample
 from confman_tui.settings.values import format_size
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.grid import NamedValue
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean
@@ -86,7 +85,7 @@ class NodeValues:
         if view.term is not None:
             yield self._cell("last term" if self.is_silent else "term", str(view.term))
         if view.is_evidence and not view.has_only_role and view.names_leader not in (None, self._node):
-            yield self._cell("follows", name_of(view.names_leader, self._frame.state.names))
+            yield self._cell("follows", self._frame.state.names(view.names_leader))
         if not (self.is_silent or view.ready or view.state is NodeState.UNKNOWN):
             yield self._cell("ready", "no", is_problem=True)
 

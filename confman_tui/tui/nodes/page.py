@@ -16,7 +16,6 @@ from confman_tui.load.run_model.failure_causes import CAUSE_TEXT
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES
 from confman_tui.results.timeline.incident_text import fault_text
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.faults import faults_in_effect
 from confman_tui.tui.nodes.grid import MIN_NAME_WIDTH, grid_lines
 from confman_tui.tui.nodes.grid_values import NodeValues
@@ -79,7 +78,7 @@ class NodePage:
         return self._wrapped(text, self._theme.dim)
 
     def _name(self, node: str | None) -> str:
-        return name_of(node, self._state.names)
+        return self._state.names(node)
 
     def _terms(self) -> Iterator[Content]:
         """Yield the node's states by term, the latest first, such as ``3: leader; 2: follower → candidate``."""
@@ -109,7 +108,7 @@ class NodePage:
 
     def _fault_text(self, fault: Fault) -> str:
         ago = numbers.minutes_and_seconds(max(0.0, self._frame.now - fault.at))
-        return f"{numbers.log_time(fault.at, self._frame.now, 0)} {fault_text(fault, self._name)}, {ago} ago"
+        return f"{numbers.log_time(fault.at, self._frame.now, 0)} {fault_text(fault, self._state.names)}, {ago} ago"
 
     def _health(self) -> Iterator[Content]:
         member = self._member
@@ -153,7 +152,7 @@ class NodePage:
             yield from self._wrapped(f"{group.count:,} × {CAUSE_TEXT[group.cause]}: {group.reply}", self._theme.alarm)
         if others := sum(group.count for group in own[_MAX_FAILURE_GROUPS:]):
             yield from self._note(f"{others:,} more")
-        if unplaced := sum(group.count for group in groups if group.node not in self._state.names):
+        if unplaced := sum(group.count for group in groups if group.node not in self._state.names.by_url):
             yield from self._note(f"{unplaced:,} in this run are not known by node")
         elif self._failed_of_those_sent_here(self._row) > sum(group.count for group in own):
             yield from self._note("those that it redirected are listed at the node where they failed")

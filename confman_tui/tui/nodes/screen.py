@@ -18,7 +18,6 @@ from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys, border_line
 from confman_tui.tui.keys.table import ACTIONS_BY_ID
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.page import NodePage
 from confman_tui.tui.nodes.plots import NodeLatencyPlot, NodePingPlot, NodeThroughputPlot
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
@@ -124,7 +123,7 @@ class NodeScreen(Dialog[None]):
         self.timeline.show(axis, frame.history)
 
     def _update_border(self, frame: Frame, *, scrolls: bool) -> None:
-        name = name_of(self.node, frame.state.names)
+        name = frame.state.names(self.node)
         address = clean(node_display_name(self.node), 60)
         title = address if name in address else f"{name} · {address}"
         title += f" · graphs: {self._window.title}"

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.model import DrillRound
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.screens.result_dialog import text_block
@@ -20,11 +19,11 @@ from confman_tui.tui.state.steps import ListedStep
 class RoundDetailsDialog(ResultWithElections):
     PLACES = ("verdict", "rounds", "graphs")
 
-    def __init__(self, step: ListedStep, round_: DrillRound, names: Mapping[str, str], renderer: ChartRenderer) -> None:
+    def __init__(self, step: ListedStep, round_: DrillRound, names: NodeNames, renderer: ChartRenderer) -> None:
         super().__init__(renderer, f"drill · {step.name} of {round_.total}")
         self._step = step
         self._round = round_
-        self._names = NodeNames(names)
+        self._names = names
 
     def update_content(self) -> None:
         round_ = self._round

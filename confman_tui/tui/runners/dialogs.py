@@ -6,6 +6,7 @@ from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog
@@ -48,7 +49,7 @@ class FinishedStepDialog(ResultWithElections):
         names = dict(runs.node_names)
         for run in runs.runs:
             names.update(run.node_names)
-        return UiState({}, names=names, elections=list(self.elections))
+        return UiState({}, names=NodeNames(names), elections=list(self.elections))
 
     def update_content(self) -> None:
         step = self._step

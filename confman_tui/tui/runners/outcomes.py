@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_INTERRUPTED, FAILURES_OF_NODES
 from confman_tui.core.streams import try_print
 from confman_tui.presentation.building.headline import badge_of
@@ -14,7 +15,6 @@ from confman_tui.presentation.page import Badge
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict, verdict_of_reasons
 from confman_tui.session.event_printer import Printer
 from confman_tui.session.events import Event, Level, NoticeGiven

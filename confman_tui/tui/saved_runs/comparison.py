@@ -9,6 +9,8 @@ from typing import ClassVar, cast
 
 from textual.binding import Binding, BindingType
 
+from confman_tui.clients.node_names import short_names
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.elections.election import Election
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
@@ -19,7 +21,6 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.election_summary import cause_label
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys
-from confman_tui.tui.node_names import address_names
 from confman_tui.tui.saved_runs.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import DialogHost
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
@@ -69,11 +70,12 @@ class ComparisonDialog(ResultDialog):
         self.write("rest", partial(bars_on_common_scale, shown), Table("", (), (), more), differed, *others)
 
 
-def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, dict[str, str]]]:
+def _elections_of(runs: Sequence[OpenedRun]) -> list[tuple[Election, NodeNames]]:
     """Return each election of the runs, with its cluster's node display names keyed by endpoint."""
     found = []
     for run in runs:
-        names = dict(run.result.node_names if run.result else {}) or address_names(run.stored.manifest.cluster.nodes)
+        saved_names = run.result.node_names if run.result else {}
+        names = NodeNames(saved_names or short_names(run.stored.manifest.cluster.nodes))
         if run.drill is not None:
             some = [one.election for one in run.drill.rounds if one.judged and one.election is not None]
         else:

@@ -14,6 +14,9 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
+from confman_tui.clients.node_names import short_names
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import saved_page
@@ -36,7 +39,6 @@ from confman_tui.tui.election_messages import BandClicked, ElectionChosen
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.hunt.dialog import HuntDialog
 from confman_tui.tui.keys.border import CLOSE, BorderKeys
-from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.saved_runs.reading import GraphData, load_graph_data
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
@@ -90,7 +92,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
 
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         manifest = run.stored.manifest
-        super().__init__(scenario_row_of(run), address_names(manifest.cluster.nodes), renderer)
+        super().__init__(scenario_row_of(run), NodeNames(short_names(manifest.cluster.nodes)), renderer)
         self.saved_run, self.run_actions = run, actions
         self._window = TimeWindow()
         self.graph_data: GraphData | None = None
@@ -120,7 +122,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         self._draw_graphs()
 
     def saved_elections(self) -> UiState:
-        return UiState({}, names=dict(self._names), elections=list(self.elections))
+        return UiState({}, names=self._names, elections=list(self.elections))
 
     def on_band_clicked(self, message: BandClicked) -> None:
         message.stop()
@@ -156,7 +158,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         )
         self.graph_data = found
         if (health := found.history.health_store.latest) is not None:
-            self._names = display_names(found.history.nodes, health)
+            self._names = NodeNames(display_names(found.history.nodes, health))
         if found.span is not None:
             self._window.fit(self.saved_run.stored.manifest.shown_name, *found.span)
         self._show_problems()
@@ -195,7 +197,7 @@ class SavedDrillDialog(RoundsDialog, SavedRunDialog):
     def saved_elections(self) -> UiState:
         load = self.saved_run.result
         chosen_names = {} if load is None else load.node_names
-        return UiState({}, names={**self._state.names, **chosen_names}, elections=list(self.elections))
+        return UiState({}, names=self._state.names | NodeNames(chosen_names), elections=list(self.elections))
 
 
 class SavedSeriesDialog(SeriesDialog, SavedRunDialog):
@@ -249,7 +251,7 @@ def dialog_title(run: Manifest) -> str:
 
 def initial_ui_state(run: OpenedRun) -> UiState:
     state = initial_state(CATALOGUE)
-    state.names = address_names(run.stored.manifest.cluster.nodes)
+    state.names = NodeNames(short_names(run.stored.manifest.cluster.nodes))
     state.series, state.drill_ended = run.series, run.drill
     state.drill_rounds = run.drill.rounds if run.drill is not None else ()
     if run.drill is not None and run.result is not None:

@@ -302,7 +302,7 @@ class Dashboard(ScreenWithPanes):
         self._contents = Contents(
             nodes=len(history.nodes) or earlier.nodes,
             step_line=state.is_step_of_runner,
-            name_width=max(map(cell_len, state.names.values()), default=earlier.name_width),
+            name_width=max(map(cell_len, state.names.by_url.values()), default=earlier.name_width),
             reads_lane=self._lanes.expects_reads,
             node_metrics=history.metrics.has_metrics or earlier.node_metrics,
             thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),

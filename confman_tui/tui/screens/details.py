@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
-from functools import partial
 from typing import cast
 
 from textual.app import ComposeResult
 from textual.containers import Container
 from textual.widgets import Static
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import clock_time, count, format_target_rate, milliseconds
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.presentation.building.run_pages import scenarios_page
@@ -18,11 +17,9 @@ from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
 from confman_tui.presentation.tables.reply_table import failed_requests_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incident_text import generator_bound_text
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import Block, closing_blocks, head_block, sections_in, text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
@@ -32,7 +29,7 @@ from confman_tui.tui.state.rows import Row
 class DetailsDialog(ResultWithElections):
     """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
-    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer, step_name: str = "") -> None:
+    def __init__(self, row: Row, names: NodeNames, renderer: ChartRenderer, step_name: str = "") -> None:
         super().__init__(renderer, " · ".join(filter(None, (step_name, row.name))))
         self._row = row
         self._names = names
@@ -58,7 +55,9 @@ class DetailsDialog(ResultWithElections):
             self._show_run_so_far()
             return
         label = "the drill's load" if result.name == DRILL_NAME else result.shown_name
-        self.show_page(scenarios_page([replace(result, node_names=result.node_names or self._names)], labels=[label]))
+        self.show_page(
+            scenarios_page([replace(result, node_names=result.node_names or self._names.by_url)], labels=[label])
+        )
 
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""
@@ -78,13 +77,12 @@ class DetailsDialog(ResultWithElections):
 
     def _show_run_so_far(self) -> None:
         row = self._row
-        name = partial(name_of, names=self._names)
         bound = row.generator_bound
         self.write("verdict", text_block((generator_bound_text(bound) if bound is not None else "", "warn")))
         used = GeneratorUseTotals()
         if row.last_sample is not None:
             used.add(row.last_sample, row.generator_sample)
-        generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
+        generator = tables.resource_usage_table(used.summary(), self._names, "Generator, last second")
         has_diagnostics = cast(DialogHost, self.app).is_verbose or bound is not None
         has_operations = row.scenario.workload.keys or row.scenario.workload.name
         self.write(
@@ -98,8 +96,8 @@ class DetailsDialog(ResultWithElections):
         )
         self.write(
             "rest",
-            failed_requests_table(row.failure_groups, NodeNames(self._names), clock_time),
-            tables.requests_per_node_table(row.requests_per_node, name),
+            failed_requests_table(row.failure_groups, self._names, clock_time),
+            tables.requests_per_node_table(row.requests_per_node, self._names),
             tables.requests_per_member_table(row.requests_per_member),
         )
         self.draw([])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right, insort
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import ClassVar, cast
 
@@ -13,13 +13,13 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 from textual.events import Click
 
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text import numbers
 from confman_tui.core.text.log_lines import LogLevel, level_of, message_of
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit, wrap
@@ -43,7 +43,7 @@ class _LogLines(Lines):
         self.lines: Sequence[NodeLogLine] = ()
         self.chosen: int | None = None
         """An index in ``lines``; None shows the latest lines."""
-        self.names: Mapping[str, str] = {}
+        self.names = NO_NAMES
         self.visible_lines: Sequence[NodeLogLine] = ()
         self.first_visible = 0
         self.why_missing = ""
@@ -73,7 +73,7 @@ class _LogLines(Lines):
     def _row(self, line: NodeLogLine, chosen: bool, width: int, theme: ThemeStyles) -> Content:
         by_level = {LogLevel.DEBUG: theme.dim, LogLevel.INFO: theme.text, LogLevel.WARNING: theme.warn}
         style = by_level.get(line.level, theme.alarm)
-        start = f"{'›' if chosen else ' '}{numbers.time_of_day(line.at, 2)} {name_of(line.node, self.names)} "
+        start = f"{'›' if chosen else ' '}{numbers.time_of_day(line.at, 2)} {self.names(line.node)} "
         text = f"{mark_glyph(line) if line.marked else ' '} {line.level.name.lower():<7} "
         return Content.assemble(
             (start, f"bold {theme.accent}" if chosen else theme.dim),
@@ -197,7 +197,7 @@ class NodeLogsDialog(Dialog[None]):
         dropped = self._state().node_log.dropped
         where = "" if moment is None else f"at {numbers.time_of_day(moment, 2)}"
         lacking = f"{dropped:,} less important lines dropped" if dropped else ""
-        whose = "node logs" if self._node is None else f"log of {name_of(self._node, self._pane.names)}"
+        whose = "node logs" if self._node is None else f"log of {self._pane.names(self._node)}"
         return " · ".join(filter(None, (whose, self._search_text(), where, _FILTERS[self._filter][0], lacking)))
 
     def _search_text(self) -> str:
@@ -225,7 +225,7 @@ class NodeLogsDialog(Dialog[None]):
         state = self._state()
         logging = {line.node for line in state.node_log.lines()}
         nodes = {*state.node_usage, *logging, *(source.node for source in state.own_logs.sources)}
-        choices = [None, *sorted(nodes, key=lambda node: name_of(node, state.names))]
+        choices = [None, *sorted(nodes, key=state.names)]
         place = choices.index(self._node) if self._node in choices else -1
         self._node = choices[(place + 1) % len(choices)]
         self.follow()
@@ -260,7 +260,7 @@ class NodeLogsDialog(Dialog[None]):
     def action_copy_text(self) -> None:
         lines = self._pane.visible_lines
         names = self._pane.names
-        text = "\n".join(f"{name_of(line.node, names)} {line.text_with_repeats}" for line in lines)
+        text = "\n".join(f"{names(line.node)} {line.text_with_repeats}" for line in lines)
         cast(DialogHost, self.app).copy(text, "1 line" if len(lines) == 1 else f"{len(lines)} lines")
 
 

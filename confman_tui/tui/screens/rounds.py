@@ -12,7 +12,6 @@ from textual.content import Content
 from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_bars import bars_on_common_scale
@@ -55,7 +54,7 @@ class RoundsDialog(ResultWithElections):
     def update_content(self) -> None:
         state = self._state
         done = state.drill_rounds
-        names = NodeNames(state.known_names)
+        names = state.known_names
         if any(round_.rolling for round_ in done):
             self.query_one(Box).border_title = "rolling restart"
         elif faults := dict.fromkeys(round_.fault.name for round_ in done if round_.fault):
@@ -70,7 +69,7 @@ class RoundsDialog(ResultWithElections):
             self.write("rest")
         else:
             load = state.drill_ended.load
-            named_load = load and replace(load, node_names=load.node_names or state.known_names)
+            named_load = load and replace(load, node_names=load.node_names or state.known_names.by_url)
             page = self.as_shown(drill_page(replace(state.drill_ended, load=named_load)))
             self.write("verdict", head_block(page))
             self.write("rounds", *sections_in(page, "wide"), bars)

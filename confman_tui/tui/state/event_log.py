@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import deque
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from dataclasses import dataclass, replace
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.model import HealthFinding
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
@@ -41,7 +42,6 @@ from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.palette import FAULT_UNDONE_GLYPH
 from confman_tui.tui.election_summary import election_duration_s, why_text
 from confman_tui.tui.election_summary import election_summary_text as election_text
-from confman_tui.tui.node_names import DashboardNames, name_of
 from confman_tui.tui.state.event_titles import Titles, election_titles, event_titles
 from confman_tui.tui.text import clean
 from confman_tui.wording.finding_text import statements_text
@@ -124,7 +124,7 @@ class EventLog:
             if line.election.origin == origin or is_superseded:
                 del self.lines[place]
 
-    def rename_nodes(self, names: Mapping[str, str]) -> None:
+    def rename_nodes(self, names: NodeNames) -> None:
         for place, line in enumerate(list(self.lines)):
             if line.source_event is not None:
                 self.lines[place] = log_line_for(line.source_event, names, (), line.at) or line
@@ -231,7 +231,7 @@ def next_topic(topic: Topic | None) -> Topic | None:
     return topics[(topics.index(topic) + 1) % len(topics)]
 
 
-def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
+def election_line(election: Election, names: NodeNames, *, ongoing: bool = False) -> LogLine:
     """Return the election's line, which begins with the cause, such as a kill, and so has that cause's time."""
     text = election_text(election, names, ongoing=ongoing)
     titles = tuple(map(clean, election_titles(election, names, ongoing=ongoing)))
@@ -243,14 +243,12 @@ def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool
     return replace(line, may_be_of_restart=election.fault is None)
 
 
-def log_line_for(
-    event: Event, names: Mapping[str, str], logged_elections: Collection[float], now: float
-) -> LogLine | None:
+def log_line_for(event: Event, names: NodeNames, logged_elections: Collection[float], now: float) -> LogLine | None:
     """Return the event's log line, if any. ``logged_elections`` holds the start times of the elections that are already
     logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
-    shown = DashboardNames(names)
+    shown = names
     line = event_text.log_line_of(event, shown, logged_elections, now)
     if line is None:
         return None
@@ -285,12 +283,12 @@ def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str 
     return f"{text}; {stop_key} cancels {'it' if len(event.names) == 1 else 'them'}"
 
 
-def fault_text(fault: Fault, names: Mapping[str, str]) -> str:
-    return clean(incident_text.fault_text(fault, lambda node: name_of(node, names)))
+def fault_text(fault: Fault, names: NodeNames) -> str:
+    return clean(incident_text.fault_text(fault, names))
 
 
-def notice_with_names(notice: NoticeGiven, names: Mapping[str, str]) -> str:
+def notice_with_names(notice: NoticeGiven, names: NodeNames) -> str:
     """Return the notice's text, with the nodes of its statement named as on their cards."""
     if notice.statement is None or notice.calls_for or not notice.statement.nodes:
         return notice.text
-    return statements_text([notice.statement], DashboardNames(names)) or notice.text
+    return statements_text([notice.statement], names) or notice.text

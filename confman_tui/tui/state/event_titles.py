@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.model import HealthFinding, Problem
 from confman_tui.cluster.states import Fact, FactKind
@@ -19,7 +19,6 @@ from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import event_text, events
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.election_summary import cause_label, headline_text, outcome_text
-from confman_tui.tui.node_names import DashboardNames, name_of
 
 Titles = tuple[str, ...]
 """The forms of one title, the longest first. An event without any is listed by its whole text."""
@@ -39,7 +38,7 @@ _SHORT_FACT_TEXTS = {
 }
 
 
-def election_titles(election: Election, names: Mapping[str, str], *, ongoing: bool) -> Titles:
+def election_titles(election: Election, names: NodeNames, *, ongoing: bool) -> Titles:
     outcome = outcome_text(replace(election, term_after=None), names, ongoing=ongoing)
     return (
         headline_text(election, names, ongoing=ongoing),
@@ -48,16 +47,16 @@ def election_titles(election: Election, names: Mapping[str, str], *, ongoing: bo
     )
 
 
-def event_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
+def event_titles(event: events.Event, names: NodeNames) -> Titles:
     return _cluster_titles(event, names) or _run_titles(event) or _check_titles(event, names)
 
 
-def _cluster_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
+def _cluster_titles(event: events.Event, names: NodeNames) -> Titles:
     match event:
         case events.FactObserved(fact):
             return _fact_titles(fact, names)
         case events.HealthChanged():
-            return _health_titles(event, DashboardNames(names).phrasing)
+            return _health_titles(event, Phrasing(name_of=names))
         case events.WindowClosed():
             return ("writes resumed",)
         case events.WindowRevised():
@@ -65,26 +64,26 @@ def _cluster_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
         case events.DowntimeDiagnosed():
             return ("write downtime diagnosed",)
         case events.TimeNotObserved(gap):
-            return (f"{name_of(gap.node, names) if gap.node else 'the cluster'} not observed",)
+            return (f"{names(gap.node) if gap.node else 'the cluster'} not observed",)
         case events.ClusterRestarted():
             return ("the cluster was restarted",)
         case events.ReturnMeasured(recovery):
-            return _recovery_titles(recovery, name_of(recovery.node, names))
+            return _recovery_titles(recovery, names(recovery.node))
         case _:
             return ()
 
 
-def _fact_titles(fact: Fact, names: Mapping[str, str]) -> Titles:
+def _fact_titles(fact: Fact, names: NodeNames) -> Titles:
     if fact.kind.changes_membership:
         return ()
     if fact.kind is FactKind.LEADER_ELSEWHERE:
         return ("leader not among --nodes",)
     if fact.kind in _SHORT_FACT_TEXTS:
-        return (f"{name_of(fact.node, names)} {_SHORT_FACT_TEXTS[fact.kind]}",)
+        return (f"{names(fact.node)} {_SHORT_FACT_TEXTS[fact.kind]}",)
     forms = [replace(fact, detail="")]
     if fact.kind is not FactKind.TERM_ADVANCED:
         forms.append(replace(fact, detail="", term=None))
-    return tuple(event_text.cluster_change_line(form, DashboardNames(names)).text for form in forms)
+    return tuple(event_text.cluster_change_line(form, names).text for form in forms)
 
 
 def _health_titles(event: events.HealthChanged, words: Phrasing) -> Titles:
@@ -153,7 +152,7 @@ def _round_text(ended: DrillRound) -> str:
     return "checked" if ended.judged else "inconclusive"
 
 
-def _check_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
+def _check_titles(event: events.Event, names: NodeNames) -> Titles:
     match event:
         case events.CheckEnded(scenario, finding):
             return _of_scenario(scenario, _finding_title(finding))
@@ -164,11 +163,11 @@ def _check_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
         case events.LateWritesFound(scenario):
             return _of_scenario(scenario, "rejected writes applied")
         case events.RegistersRead(first=first) if first is not None:
-            return (f"stale read on {name_of(first.node, names)}",)
+            return (f"stale read on {names(first.node)}",)
         case events.NoticeGiven() if event.title:
             return (event.title,)
         case events.NoticeGiven() if event.node and event.word:
-            return f"{name_of(event.node, names)} {event.word}", f"{name_of(event.node, names)} exited"
+            return f"{names(event.node)} {event.word}", f"{names(event.node)} exited"
         case _:
             return ()
 

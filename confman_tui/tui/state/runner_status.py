@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.presentation.page import Headline
 from confman_tui.results.command import CommandResult
 
@@ -24,7 +24,7 @@ class EarlierSessions:
     runner_name: str
     until: float
     """When the present session began, in epoch seconds."""
-    names: Mapping[str, str]
+    names: NodeNames
     """Their nodes' display names."""
 
     @property

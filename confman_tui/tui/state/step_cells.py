@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import replace
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import two_decimals
 from confman_tui.elections.write_downtime import unproven_downtime
@@ -14,7 +14,6 @@ from confman_tui.presentation.tables.drill_table import faulted_node_name, winne
 from confman_tui.presentation.tables.series_table import trial_outcome_text
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.drill_rounds import round_downtime, round_metrics
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import ScenarioStarted
@@ -105,8 +104,8 @@ def with_result(step: ListedStep, result: ScenarioResult, trial: Trial | None = 
     return replace(step, cells=cells, tone=tone, summary=summary, result=result)
 
 
-def with_round(step: ListedStep, round_: DrillRound, names: Mapping[str, str], limit_s: float | None) -> ListedStep:
-    name_of = NodeNames(names)
+def with_round(step: ListedStep, round_: DrillRound, names: NodeNames, limit_s: float | None) -> ListedStep:
+    name_of = names
     outcome, tone = _round_outcome(round_, limit_s)
     stall_s = round_metrics(round_)["client_stall_s"]
     cells = {

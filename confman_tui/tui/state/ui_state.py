@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.injected_fault import Fault
@@ -29,7 +30,6 @@ from confman_tui.session.events import (
 )
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.event_log import EventLog
 from confman_tui.tui.state.node_logs import OwnLogsState
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
@@ -107,9 +107,9 @@ class UiState:
     view: ClusterView | None = None
     """The leader, term and node states from the latest polls; None before the first poll."""
     health: ClusterHealth | None = None
-    chosen_names: dict[str, str] = field(default_factory=dict)
+    chosen_names: NodeNames = NO_NAMES
     """The names that this program gave its own nodes, which are known before their health."""
-    names: dict[str, str] = field(default_factory=dict)
+    names: NodeNames = NO_NAMES
     """Display names by node."""
     polling_mode: WatchModeChanged | None = None
     event_loop_lag_s: float = 0.0
@@ -188,9 +188,9 @@ class UiState:
         return self.phase is Phase.OFFLINE or (not self.cluster_found and self.phase in (Phase.STARTING, Phase.FINDING))
 
     @property
-    def known_names(self) -> dict[str, str]:
+    def known_names(self) -> NodeNames:
         """The `names`, and those of the nodes in earlier sessions' results and elections."""
-        return self.names if self.earlier is None else {**self.earlier.names, **self.names}
+        return self.names if self.earlier is None else self.earlier.names | self.names
 
     @property
     def all_elections(self) -> list[Election]:
@@ -349,7 +349,7 @@ class UiState:
             return "The lines of your own nodes' logs were not saved; --logs save keeps them."
         if not (sources or self.has_node_logs):
             return "No logs were recorded." if self.is_replay else "No log was read: nodes elsewhere need --log-cmd."
-        return unread_logs_text(sources, lambda url: name_of(url, self.names))
+        return unread_logs_text(sources, self.names)
 
     def copy(self) -> UiState:
         return replace(
@@ -357,7 +357,6 @@ class UiState:
             rows={name: row.copy() for name, row in self.rows.items()},
             drill_row=self.drill_row.copy(),
             step_row=self.step_row and self.step_row.copy(),
-            names=dict(self.names),
             queued_scenarios=list(self.queued_scenarios),
             last_fault_by_node=dict(self.last_fault_by_node),
             crashed_nodes=dict(self.crashed_nodes),

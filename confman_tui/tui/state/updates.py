@@ -12,6 +12,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.checks.restarts import KeysLostInRestart
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.member_names import display_names, names_in
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import followed_logs_text
 from confman_tui.results.model import RunSeries, ScenarioResult
@@ -61,7 +63,6 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
-from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.state.event_log import LogLine, election_line, log_line_for
 from confman_tui.tui.state.node_logs import OwnLogsState
 from confman_tui.tui.state.rows import Row, RowStatus, has_a_rate, workload_row
@@ -109,10 +110,10 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.health = event.health
         if not (is_first or event.news):
             return False
-        endpoints = [member.endpoint for member in event.health.members if member.endpoint]
-        state.names = display_names(endpoints, event.health)
-        if is_first:
-            state.log.rename_nodes(state.names)
+        names = names_in(event.health)
+        if is_first or any(names.by_url.get(node, name) != name for node, name in state.names.by_url.items()):
+            state.log.rename_nodes(state.names | names)
+        state.names = names
     if _apply_reading(state, event):
         return False
     if isinstance(event, LogSourcesChanged):
@@ -143,7 +144,7 @@ def _apply_log_sources(state: UiState, event: LogSourcesChanged) -> None:
     announced = known.announced.union(source.node for source in new)
     state.own_logs = replace(known, sources=event.sources, saves_lines=event.saves_lines, announced=announced)
     if new and not state.is_replay:
-        text = followed_logs_text(new, lambda node: name_of(node, state.names), saves_lines=event.saves_lines)
+        text = followed_logs_text(new, state.names, saves_lines=event.saves_lines)
         state.log.add(LogLine(event.at, "·", clean(text), Topic.RUNS, Level.INFO, titles=("following the node logs",)))
 
 
@@ -163,8 +164,8 @@ def _apply_view(state: UiState, event: ClusterChanged) -> None:
         state.crashed_nodes = {
             node: notice for node, notice in state.crashed_nodes.items() if responded_at.get(node, 0.0) <= notice.at
         }
-    if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
-        state.names = display_names(nodes, state.health) | state.chosen_names
+    if tuple(state.names.by_url) != (nodes := tuple(view.node for view in event.view.nodes)):
+        state.names = NodeNames(display_names(nodes, state.health)) | state.chosen_names
 
 
 def _apply_reading(state: UiState, event: Event) -> bool:
@@ -235,7 +236,7 @@ def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
     state.config = event
     if event.demo:
         state.own_logs = OwnLogsState()
-    state.names = display_names(event.nodes, state.health) | state.chosen_names
+    state.names = NodeNames(display_names(event.nodes, state.health)) | state.chosen_names
     if state.view is not None and tuple(node.node for node in state.view.nodes) != event.nodes:
         state.view = None
 
@@ -352,8 +353,8 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     state.phase_since = event.at
     state.progress = None
     if event.phase is Phase.FINDING and event.nodes:
-        state.chosen_names = dict(event.chosen_names)
-        state.names = state.chosen_names or state.names
+        state.chosen_names = NodeNames(dict(event.chosen_names))
+        state.names = state.chosen_names if event.chosen_names else state.names
     if event.phase is Phase.STARTING:
         state.view = None  # it was of other nodes, and would hide why these fail to start
     if event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL):

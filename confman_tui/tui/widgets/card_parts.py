@@ -16,7 +16,6 @@ from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, FaultKind,
 from confman_tui.settings.values import MB, format_size
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, PartRank, clean, fit, fit_line
 from confman_tui.tui.widgets.node_load import load_parts
@@ -85,7 +84,7 @@ def status_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Part]
     if not view.ready and view.state is not NodeState.NOT_READY:
         parts.append(Part("not ready", theme.warn, rank=PartRank.SECONDARY))
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
-        leader = name_of(view.names_leader, frame.state.names)
+        leader = frame.state.names(view.names_leader)
         parts.append(Part(f"follows {leader}", theme.state(view.state), rank=PartRank.PRIMARY))
     if view.term is not None:
         parts.append(Part(f"term {view.term}", theme.dim, rank=PartRank.SECONDARY if load else PartRank.PRIMARY))
@@ -181,7 +180,7 @@ def last_fault_part(frame: Frame, node: str, theme: ThemeStyles) -> Part:
         return Part("")
     amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:
-        amount = f"from {name_of(fault.peer, frame.state.names)}"
+        amount = f"from {frame.state.names(fault.peer)}"
     done = PAST_TENSE[fault.kind] + (f" {amount}" if amount else "")
     glyph = FAULT_GLYPH if is_in_effect else FAULT_UNDONE_GLYPH
     text = f"{glyph} {done} by {clean(fault.by, 20)} {numbers.minutes_and_seconds(ago)} ago"

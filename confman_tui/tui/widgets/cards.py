@@ -25,7 +25,6 @@ from confman_tui.results.formatting import node_display_name
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import BORDER_LABEL_MARGIN, Part, PartRank, clean, fit, fit_line, pad
 from confman_tui.tui.widgets.card_parts import (
@@ -114,7 +113,7 @@ class NodeCard(Lines):
         """Return the node's resource use and, if that fits and its name does not give it, its address."""
         usage = " · ".join(usage_texts(frame, self.node))
         address = node_display_name(self.node)
-        if name_of(self.node, frame.state.names) in address:
+        if frame.state.names(self.node) in address:
             return usage
         if not usage:
             return clean(address, 60)
@@ -197,7 +196,7 @@ def _line_or_none(text: str, style: str, width: int) -> Content | None:
 
 
 def _glyph_and_name(view: NodeView, frame: Frame) -> str:
-    return f"{STATE_GLYPHS[view.state]} {name_of(view.node, frame.state.names)}"
+    return f"{STATE_GLYPHS[view.state]} {frame.state.names(view.node)}"
 
 
 def _heading(view: NodeView, frame: Frame) -> str:

@@ -30,7 +30,6 @@ from confman_tui.settings.values import KB, format_size
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
@@ -141,7 +140,7 @@ def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Par
         seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
         text = f"✕ NO LEADER for {seconds} ({no_leader_reason(view, state)})"
         return _badge(text, theme.alarm, theme, short="✕ NO LEADER")
-    name = name_of(view.leader, state.names)
+    name = state.names(view.leader)
     term = "" if view.term is None else f", term {view.term}"
     return _badge(f"★ {name} leads{term}", theme.good, theme, short=f"★ {name} leads")
 
@@ -170,7 +169,7 @@ def leader_status(state: UiState, theme: ThemeStyles) -> Part:
         return _leader_part("leader unknown: polls are refused", theme.warn, short="polls refused")
     if view.leader is not None:
         term = f", term {view.term}" if view.term is not None else ""
-        name = name_of(view.leader, state.names)
+        name = state.names(view.leader)
         return _leader_part(f"★ {name} leads{term}", theme.strong, short=f"★ {name}")
     if view.is_away:
         return _leader_part("leader unknown", theme.warn)
@@ -188,15 +187,13 @@ def failed_nodes(frame: Frame, theme: ThemeStyles) -> list[Part]:
     failed = [node for node in state.view.present if node.state in ALARMING_STATES] if state.view else []
     if not failed or state.is_offline:
         return []
-    text = "  ".join(
-        f"{STATE_GLYPHS[node.state]} {name_of(node.node, state.names)} {STATE_TEXT[node.state]}" for node in failed
-    )
+    text = "  ".join(f"{STATE_GLYPHS[node.state]} {state.names(node.node)} {STATE_TEXT[node.state]}" for node in failed)
     short = "" if len(failed) == 1 else f"✕ {len(failed)} nodes failed"
     return [Part(text, f"bold {theme.alarm}", rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA)]
 
 
 def unlisted_leader_text(leader: str, state: UiState) -> str:
-    name = short_names((*state.names, leader))[leader]
+    name = short_names((*state.names.by_url, leader))[leader]
     return f"leader {clean(name, 60)} is not among --nodes"
 
 
@@ -213,11 +210,11 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     away = [node for node in view.nodes if node.state in UNREACHABLE_STATES]
     membership = view.membership
     if away and len(membership.voters) - membership.votes(node.node for node in away) < membership.quorum:
-        listed = name_list(name_of(node.node, state.names) for node in away)
+        listed = name_list(state.names(node.node) for node in away)
         return f"{term}, no quorum: {listed} unreachable"
     elected = next((node for node in view.nodes if node.state is NodeState.ELECTED), None)
     if elected is not None:
-        return f"{term}, {name_of(elected.node, state.names)} {STATE_TEXT[NodeState.ELECTED]}"
+        return f"{term}, {state.names(elected.node)} {STATE_TEXT[NodeState.ELECTED]}"
     return f"{term}, electing"
 
 

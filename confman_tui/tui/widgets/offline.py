@@ -15,7 +15,6 @@ from confman_tui.session.events import Phase
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.keymap import name_of_shown_key
-from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit, wrap
@@ -96,7 +95,7 @@ def _paragraphs(state: UiState, theme: ThemeStyles) -> Iterator[tuple[str, str]]
             yield clean(finding.advice_with_command), theme.text
     alike: dict[tuple[NodeState, str], list[str]] = {}
     for node in view.nodes if view is not None else ():
-        alike.setdefault((node.state, clean(node.detail, 200)), []).append(name_of(node.node, state.names))
+        alike.setdefault((node.state, clean(node.detail, 200)), []).append(state.names(node.node))
     for (node_state, detail), names in alike.items():
         note = f" · {detail}" if detail and detail not in state.phase_detail else ""
         yield f"{STATE_GLYPHS[node_state]} {', '.join(names)}  {STATE_TEXT[node_state]}{note}", theme.state(node_state)

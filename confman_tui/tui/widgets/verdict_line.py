@@ -177,7 +177,7 @@ class VerdictLine(FrameLines):
             state.event_count,
             state.open_downtime,
             state.ongoing_election,
-            tuple(state.names.values()),
+            tuple(state.names.by_url.values()),
             frame.selected,
             state.runner,
         )

@@ -13,6 +13,7 @@ from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.values import check_values
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
@@ -25,7 +26,6 @@ from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.renderers.plain_text import remark_lines
 from confman_tui.presentation.tables.terminal import PLAIN
 from confman_tui.results.hunt.model import ViolationKind
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import finding_label
 from confman_tui.session.hunt.proof import narrowed_to
 from confman_tui.settings.faults.kinds import FaultKind

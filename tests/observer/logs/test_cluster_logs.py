@@ -5,12 +5,12 @@ from datetime import UTC, datetime
 
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.node_logs import BoundedLog, most_important
 from confman_tui.core.errors import ResultsError
 from confman_tui.elections.raft_logs.event_limit import MAX_ROUTINE_EVENTS_PER_S
 from confman_tui.observer.logs import log_tail
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log, save_node_log
 
 A = "http://127.0.0.1:6100"

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.elections.events import ElectionContext, ElectionEventKind, EventSource
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.presentation.html.election_drawing import draw_election
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.pictured_elections import OLD, OTHER, WINNER, event, plain_election
 

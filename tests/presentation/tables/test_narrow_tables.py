@@ -5,6 +5,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.cell_width import cell_width, wrapped
 from confman_tui.elections.election import ElectionCause
 from confman_tui.presentation.building.run_pages import scenarios_page
@@ -13,7 +14,6 @@ from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.results_table import scenarios_table
 from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import Terminal
-from confman_tui.results.shown_names import NodeNames
 from tests.support.result_samples import NODES, election, read_by_node, result
 
 NAMES = st.text("abcxyz-0189éノード東京한", min_size=1, max_size=19)

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core import errors
 from confman_tui.history.finding import FindingStatus
 from confman_tui.presentation.commands.results_only import load
 from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incident_text import IncidentKind, outage_text
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
 from confman_tui.results.verdict import verdict_of

@@ -20,6 +20,7 @@ from confman_tui.checks.client_stall import ClientStall, stall_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.health.findings.of_cluster import AlarmRaised
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
@@ -51,7 +52,6 @@ from confman_tui.results.hunt.model import Hunt, HuntTrial
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
-from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events

@@ -1,6 +1,7 @@
 """The lane of reads."""
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, StaleRead
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, RegistersRead
 from confman_tui.tui.charts.axis import TimeWindow
@@ -53,7 +54,7 @@ def test_a_copy_stays_as_it_is():
 def test_reads_have_a_lane_only_where_they_are_checked():
     history = History()
     history.apply(ClusterChanged(view(T0, *[NodeState.FOLLOWER] * 3), 0.0))
-    names = dict(zip(NODES, ("a", "b", "c"), strict=True))
+    names = NodeNames(dict(zip(NODES, ("a", "b", "c"), strict=True)))
 
     shown = PlotView(TimeWindow(60.0).axis(T0 + 5), GRID, history, names, [None] * GRID.cells, [None] * GRID.cells)
 

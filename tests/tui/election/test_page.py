@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
@@ -11,7 +12,6 @@ from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagn
 from confman_tui.elections.events import ElectionContext, ElectionEventKind
 from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState, with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.lanes import SPAN_GLYPHS, LaneDrawing
 from confman_tui.tui.election.page import election_page, event_lines

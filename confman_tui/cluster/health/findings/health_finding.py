@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from enum import StrEnum
 from typing import ClassVar, NamedTuple
 
 import msgspec
+
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 
 
 class Severity(StrEnum):
@@ -69,10 +71,11 @@ class Phrasing(NamedTuple):
     is_past: bool = False
     tells_timeouts: bool = True
     """Whether a member that only timed out is called unresponsive, and not down."""
-    name: Callable[[str], str] = str
-    """Returns what to show for a member's name or a node's address."""
-    quote: Callable[[str], str] = str
-    """Returns what to show for a text that we did not word, such as a server's error."""
+    name_of: NodeNames = NO_NAMES
+
+    def quote(self, text: str) -> str:
+        """Return what to show for a text that we did not word, such as a server's error."""
+        return self.name_of.in_quoted_text(text)
 
     def tense(self, present: str, past: str) -> str:
         return past if self.is_past else present
@@ -82,7 +85,7 @@ class Phrasing(NamedTuple):
         return self.tense("is", "was")
 
     def names(self, members: Iterable[str]) -> str:
-        return ", ".join(map(self.name, members))
+        return ", ".join(map(self.name_of, members))
 
     def because(self, reason: str) -> str:
         """Return the reason in brackets after a space, or "" if there is none."""

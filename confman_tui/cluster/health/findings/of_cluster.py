@@ -126,8 +126,8 @@ class DeposedLeaderServes(CriticalFinding, frozen=True, kw_only=True):
 
     def sentence(self, words: Phrasing) -> str:
         claims = words.tense("claims to lead, but can't write", "claimed to lead, but couldn't write")
-        majority = f"the majority {words.tense('follows', 'followed')} {words.name(self.followed)}"
-        return f"two leaders in one cluster: {words.name(self.deposed)} {claims}, because {majority}"
+        majority = f"the majority {words.tense('follows', 'followed')} {words.name_of(self.followed)}"
+        return f"two leaders in one cluster: {words.name_of(self.deposed)} {claims}, because {majority}"
 
 
 class MemberListsDiffer(CriticalFinding, frozen=True, kw_only=True):
@@ -140,7 +140,7 @@ class MemberListsDiffer(CriticalFinding, frozen=True, kw_only=True):
     other: str
 
     def sentence(self, words: Phrasing) -> str:
-        both = f"{words.name(self.serving)} and {words.name(self.other)}"
+        both = f"{words.name_of(self.serving)} and {words.name_of(self.other)}"
         return f"the member lists disagree: {both} have applied the same log, but list different voters"
 
 
@@ -150,9 +150,9 @@ class QuorumDropped(MemberListsDiffer, frozen=True, kw_only=True):
 
     def sentence(self, words: Phrasing) -> str:
         return (
-            f"the member lists disagree: {words.name(self.serving)} serves in a cluster that "
+            f"the member lists disagree: {words.name_of(self.serving)} serves in a cluster that "
             f"{words.tense('has', 'had')} dropped {self.dropped} of the {self.listed} voters that "
-            f"{words.name(self.other)} lists, enough for a quorum of their own"
+            f"{words.name_of(self.other)} lists, enough for a quorum of their own"
         )
 
 

@@ -89,7 +89,7 @@ class PeerLinkDown(HealthFinding, frozen=True, kw_only=True):
     kind: Problem = Problem.LINK_DOWN
 
     def sentence(self, words: Phrasing) -> str:
-        return f"the link between {' and '.join(map(words.name, self.members))} {words.is_} down"
+        return f"the link between {' and '.join(map(words.name_of, self.members))} {words.is_} down"
 
 
 class MemberLags(HealthFinding, frozen=True, kw_only=True):

@@ -71,4 +71,4 @@ class CertificateExpires(SetupWarning, frozen=True, kw_only=True):
         return f"{verb} {datetime.fromtimestamp(self.valid_until, UTC):%Y-%m-%d %H:%M} UTC"
 
     def shown_subject(self, words: Phrasing) -> str:
-        return f"the certificate of {words.name(self.node)}" if self.node else self.topic
+        return f"the certificate of {words.quote(self.node)}" if self.node else self.topic

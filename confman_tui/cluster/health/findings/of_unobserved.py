@@ -110,7 +110,7 @@ class LeaderUnidentified(HealthFinding, frozen=True, kw_only=True):
     leader: str
 
     def sentence(self, words: Phrasing) -> str:
-        leader = f"the leader ({words.name(self.leader)}) {words.tense('matches', 'matched')} no endpoint"
+        leader = f"the leader ({words.quote(self.leader)}) {words.tense('matches', 'matched')} no endpoint"
         return f"{leader}, so no node {words.is_} known to be a follower"
 
 

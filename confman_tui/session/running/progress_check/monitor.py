@@ -9,10 +9,11 @@ from math import inf
 
 from confman_tui.checks.progress.doubts import Doubt, ProgressLimits, Situation
 from confman_tui.checks.progress.tracker import ProgressTracker
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
-from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.session.running.progress_check.load_pause import LoadPause
 from confman_tui.session.running.progress_check.requests import ProgressRequests

@@ -146,8 +146,7 @@ class MonitoredStatus(CatchUpStatus):
             return
         session.final_checks.note_progress()  # the wait has a limit, so it is not a stall
         self._waiting_since = self._waiting_since or session.clock()
-        names = self._monitor.short_node_names | session.chosen_names.by_url
-        text = name_list(f"{names[node]} ({self._why_awaited(node)})" for node in seconds_left)
+        text = name_list(f"{session.node_names(node)} ({self._why_awaited(node)})" for node in seconds_left)
         if text != self._announced and session.clock() - self._waiting_since >= _QUIET_WAIT_S:
             self._announced = text
             session.report_phase(Phase.VERIFYING, f"waiting for {text}, up to {ceil(max(seconds_left.values()))} s")

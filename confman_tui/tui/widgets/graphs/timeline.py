@@ -9,6 +9,8 @@ from textual import events
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
+from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.core.text.numbers import counted, seconds
 from confman_tui.presentation.graphs.gap_reasons import GapReason
@@ -22,7 +24,6 @@ from confman_tui.tui.charts.palette import FAULT_GLYPH, STATE_GLYPHS
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
 from confman_tui.tui.election_messages import BandClicked
-from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
@@ -63,7 +64,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self.lanes = lanes or Lanes()
         self._stack = TimeStack(self.lanes)
         self._period: _Period | None = None
-        self._names: dict[str, str] = {}
+        self._names = NO_NAMES
         self._hovered_column: int | None = None
         self._cursor_time: float | None = None
 
@@ -71,7 +72,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         """Show this period of the history; to be called twice a second at most."""
         self._period = _Period(axis, history)
         names = display_names(history.nodes, history.health_store.latest)
-        self._names = {node: clean(history.chosen_names.get(node, name), 40) for node, name in names.items()}
+        self._names = NodeNames({node: history.chosen_names.get(node, name) for node, name in names.items()})
         self._draw()
 
     @property
@@ -217,18 +218,16 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         if axis.origin is not None:
             when = f"{moment.at - axis.origin:.1f} s, {when}"
         parts: list[TitlePart] = [(when, "text bold")]
-        parts += [
-            (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
-        ]
+        parts += [(f"{FAULT_GLYPH} {fault.kind.value} {self._names(fault.node)}", "warn") for fault in moment.faults]
         if moment.states:
-            leads = "no leader" if moment.leader is None else f"★ {name_of(moment.leader, self._names)} leads"
+            leads = "no leader" if moment.leader is None else f"★ {self._names(moment.leader)} leads"
             term = "" if moment.term is None else f", term {moment.term}"
             parts.append((leads + term, "alarm" if moment.leader is None else "leader"))
         if moment.outage is not None:
             parts.append((f"write downtime {seconds(moment.outage.seconds)}", "alarm"))
             if len(moment.outage.parts) > 1:
                 parts.append((moment.outage.why, "warn"))
-            if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
+            if cause := outage_cause(moment.outage, self._names):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
             parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
@@ -241,6 +240,6 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         """Yield the states of the nodes that do not lead, with the followers last."""
         others = {node: state for node, state in moment.states.items() if node != moment.leader}
         for state in sorted(dict.fromkeys(others.values()), key=lambda state: state is NodeState.FOLLOWER):
-            names = [name_of(node, self._names) for node in others if others[node] is state]
+            names = [self._names(node) for node in others if others[node] is state]
             for name in names if len(names) <= _MAX_NAMED_NODES else [f"{len(names)} ×"]:
                 yield f"{STATE_GLYPHS[state]} {name} {STATE_TEXT[state]}"
