@@ -80,3 +80,17 @@ def test_the_command_fails_and_names_the_place(tmp_path, capsys):
 def test_a_folder_without_code_does_not_pass(tmp_path):
     with pytest.raises(SystemExit, match="2"):
         main([str(tmp_path)])
+
+
+@pytest.mark.parametrize(
+    "code",
+    ["asyncio.create_task(work())", "get_running_loop().create_task(work())", "ensure_future(work())", "Thread()"],
+)
+def test_unsupervised_background_work_is_found(code):
+    ((_, message),) = problems_in(code)
+    assert "can lose an exception" in message
+
+
+@pytest.mark.parametrize("code", ["start_task(work())", "tasks.create_task(work())", "thread: threading.Thread"])
+def test_supervised_background_work_is_allowed(code):
+    assert problems_in(code) == []

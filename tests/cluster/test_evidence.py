@@ -77,11 +77,11 @@ def test_a_working_cluster_has_all_its_evidence(cluster):
 @pytest.mark.parametrize(
     ("overrides", "state", "kind", "risk"),
     [
-        ({"n3": FAILS}, "degraded", "member_stalled", ":6300 is not serving"),
-        ({"n3": STUCK}, "degraded", "member_stalled", ":6300 is not applying the log"),
-        ({"n3": SILENT}, "degraded", "member_down", ":6300 is unresponsive"),
-        ({"n3": {"peers": "0"}}, "degraded", "link_down", "between :6200 and :6300 is down"),
-        ({"n1": FAILS, "n2": FAILS, "n3": FAILS}, "unavailable", "not_serving", ":6200 is not serving"),
+        ({"n3": FAILS}, "degraded", "member_stalled", "n3 is not serving"),
+        ({"n3": STUCK}, "degraded", "member_stalled", "n3 is not applying the log"),
+        ({"n3": SILENT}, "degraded", "member_down", "n3 is unresponsive"),
+        ({"n3": {"peers": "0"}}, "degraded", "link_down", "between n2 and n3 is down"),
+        ({"n1": FAILS, "n2": FAILS, "n3": FAILS}, "unavailable", "not_serving", "n2 is not serving"),
         ({"n2": {"silent": True}, "n3": {"silent": True}}, "degraded", "member_not_ready", "unresponsive"),
     ],
 )
@@ -99,7 +99,7 @@ def test_a_lasting_failure_is_found_and_a_brief_one_is_only_unknown(cluster, ove
 def test_no_fault_is_safe_while_the_evidence_is_unknown(cluster):
     health = cluster.run(1, n3=FAILS)
     assert (health.settled, health.tolerates, health.not_checked) == (False, 0, ("serves (n3)",))
-    assert ":6300 is not observed to be serving" in cluster.risk()
+    assert "n3 is not observed to be serving" in cluster.risk()
 
 
 def test_acknowledged_writes_outweigh_checks_that_time_out(cluster):
@@ -165,7 +165,7 @@ def test_voters_that_were_seen_to_leave_one_by_one_are_no_split(cluster):
 def test_our_own_partition_counts_before_the_members_report_it(cluster):
     cluster.log.record(Fault(FaultKind.PARTITION, URLS[1], cluster.now, "you", peer=URLS[2]))
     assert cluster.run(0.25).tolerates == 0
-    assert "link between :6200 and :6300 is down" in cluster.risk()
+    assert "link between n2 and n3 is down" in cluster.risk()
 
 
 @pytest.mark.parametrize("unreadable", ["", "permission denied"])

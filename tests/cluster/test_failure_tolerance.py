@@ -104,7 +104,7 @@ def test_a_list_without_ids_gives_the_worst_case_of_every_membership_that_it_all
 
 
 def test_the_guard_names_the_link():
-    assert "the link between :6200 and :6300 is down" in quorum_risk_without(health_of(*FOLLOWERS_APART), URLS[0], {})
+    assert "the link between n1 and n2 is down" in quorum_risk_without(health_of(*FOLLOWERS_APART), URLS[0], {})
 
 
 @pytest.mark.parametrize(

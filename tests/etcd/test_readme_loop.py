@@ -58,7 +58,7 @@ def test_a_suite_a_kill_a_restart_the_election_and_a_comparison(tmp_path):
         leader = cluster.leader()
         stack.callback(kill_node_of, leader)
         press("k", then="kill it")
-        assert not program.shows("may stop too", "can't be undone")
+        assert not program.shows("may stop too", "can't be undone", "kill :")
         press("y", then="last election")
         leader.process.wait()
         press("r", then="as it ran")

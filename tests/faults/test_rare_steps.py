@@ -179,4 +179,4 @@ def test_a_quorum_needs_links_that_were_seen_to_work(unconfirmed):
         MemberHealth("c", C, Role.FOLLOWER, True, evidence=works),
     )
     risk = quorum_risk_without(ClusterHealth(100.0, members, ()), A, {})
-    assert risk.endswith("(the link between :6200 and :6300 is not observed to work)") if unconfirmed else not risk
+    assert risk.endswith("(the link between b and c is not observed to work)") if unconfirmed else not risk

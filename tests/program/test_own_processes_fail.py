@@ -7,6 +7,9 @@ from contextlib import contextmanager, suppress
 import psutil
 import pytest
 
+from confman_tui.core.supervision import take_unexpected
+from confman_tui.faults.guard import Guard, Task, Undo
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.program import StartedProgram
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
@@ -182,6 +185,21 @@ def test_a_bug_in_a_child_ends_the_run(tmp_path, module, place):
 def test_a_bug_in_the_main_process_ends_the_run(tmp_path, line, place):
     with running(line, tmp_path, "120", **with_bug(tmp_path, "--headless", place)) as program:
         assert_ends_with_traceback(program)
+
+
+def test_a_guard_with_a_bug_reports_it_and_still_undoes_its_fault(tmp_path, monkeypatch):
+    bug = with_bug(tmp_path, "confman_tui.faults.guard_process", ":_NodeGuard._set_timer")
+    monkeypatch.setenv("PYTHONPATH", bug["PYTHONPATH"])
+    fault = Task("node", lasting_fault=FaultKind.ISOLATE, undo=Undo(("touch", str(tmp_path / "undone"))))
+    guard = Guard()
+    try:
+        guard.submit(fault).result()
+        (tmp_path / "trigger").touch()
+        error = wait_for(lambda: guard.submit(fault).result() and next(take_unexpected(), None))
+    finally:
+        guard.close()
+    assert "ZeroDivisionError" in error.traceback
+    assert (tmp_path / "undone").exists()
 
 
 def test_the_dashboard_closes_and_says_why(tmp_path):

@@ -8,13 +8,11 @@ import pytest
 
 from confman_tui.presentation.tables.result_notes import read_distribution_notes
 from confman_tui.presentation.tables.run_tables import member_requests_table
-from confman_tui.results.findings import findings_of
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import read_summary, save_result
-from confman_tui.wording.finding_text import worded
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 
@@ -63,9 +61,7 @@ def test_saved_results_are_read_back(tmp_path):
             result_samples.CLUSTER,
         )
         back = read_summary(tmp_path / f"small-{name}_summary.json")[0]
-        assert back == replace(
-            saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
-        )
+        assert back == replace(saved, outcome=replace(saved.outcome, files=()))
         assert back.reads is reads
 
 

@@ -7,12 +7,10 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.load.run_model.outcome import UncorrectedLatencies
-from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RateChange
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
-from confman_tui.wording.finding_text import worded
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
 
@@ -71,9 +69,7 @@ def test_a_run_without_any_success_is_still_an_open_loop():
 def test_it_is_read_back(result, tmp_path):
     saved = save_result(result, result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     path = tmp_path / "small-write-10u_summary.json"
-    assert read_summary(path)[0] == replace(
-        saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
-    )
+    assert read_summary(path)[0] == replace(saved, outcome=replace(saved.outcome, files=()))
 
 
 def test_summaries_from_before_there_were_rates_are_read(tmp_path):

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.core.errors import Reason
 from confman_tui.load.metrics.generator_use import GAUGES, MeanAndMax
 from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.saved import saved_page
@@ -28,7 +29,7 @@ DOCUMENTS = {ScenarioResult: scenario_document, DrillEnded: drill_document, RunS
 CLUSTER = {"nodes": [], "leader": None, "term": None}
 FITTING_VALUES = {
     "ScenarioResult.parts": (),
-    "ScenarioResult.troubles": (),
+    "ExitReason.word": Reason.INTERRUPTED,
     "RunOutcome.requests": 10**6,
     **dict.fromkeys(("RunOutcome.client_stall_s", "Repetition.client_stall_s"), 1.5),
     **dict.fromkeys(("RunOutcome.stalled_users", "Repetition.stalled_users"), 3),

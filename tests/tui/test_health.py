@@ -109,7 +109,7 @@ def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cl
 def test_events_from_before_the_member_list_was_read_get_member_names():
     state = initial_state([])
     apply(state, FactObserved(Fact(FactKind.LEADER_SERVING, 90.0, URLS[0], 2)), 90.0)
-    assert state.log.lines[0].text == ":6100 leads, term 2"
+    assert state.log.lines[0].text == "127.0.0.1:6100 leads, term 2"
     for event in assessed(100.0):
         apply(state, event, 100.0)
     assert state.log.lines[0].text == "n1 leads, term 2"

@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import Fault
@@ -52,7 +53,7 @@ def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked():
     back = Fact(FactKind.NODE_BACK, 100.25, screen_story.NODES[0], 7, seen=100.31)
     log = EventLog()
     for event in (FaultCaused(fault), FactObserved(back)):
-        said = log_line_for(event, {}, (), 101.0)
+        said = log_line_for(event, NO_NAMES, (), 101.0)
         assert said is not None
         log.add(said)
     assert [entry.glyph for entry in log.lines] == ["⚐", "○"]
@@ -60,10 +61,10 @@ def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked():
 
 def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key():
     fact = Fact(FactKind.NODE_WRONG, 100.0, screen_story.NODES[0], detail="\x1b[31m answered\nnonsense")
-    said = log_line_for(FactObserved(fact), {screen_story.NODES[0]: ":6100"}, (), 101.0)
+    said = log_line_for(FactObserved(fact), NodeNames({screen_story.NODES[0]: ":6100"}), (), 101.0)
     assert said is not None
     assert said.text == ":6100 is not recognised (␛[31m answered nonsense)"
-    left = log_line_for(LeftoversFound(("a", "b")), {}, (), 101.0)
+    left = log_line_for(LeftoversFound(("a", "b")), NO_NAMES, (), 101.0)
     assert left is not None
     assert left.text == "leftovers of an earlier run: 2 namespaces; 'remove leftovers' deletes them"
 
@@ -72,7 +73,7 @@ def shown(*events):
     """Return (time, glyph) of the lines that the log shows, oldest first, if the events all come much later."""
     log = EventLog()
     for event in events:
-        said = log_line_for(event, {}, (), 1000.0)
+        said = log_line_for(event, NO_NAMES, (), 1000.0)
         assert said is not None
         log.add(said)
     return [(entry.at, entry.glyph) for entry in reversed(log.newest_first(None))]

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.health import HeartbeatPlot
@@ -63,7 +64,7 @@ def test_the_graph_has_a_level_for_each_span():
     for event in reports(START + 10):
         history.apply(event)
     names, axis = dict(zip(NODES, (":1", ":2", ":3"), strict=True)), TimeWindow(60.0).axis(START + 20)
-    lines = {one.name: one.values for one in plot_of(HeartbeatPlot(), axis, history, 60, names).series}
+    lines = {one.name: one.values for one in plot_of(HeartbeatPlot(), axis, history, 60, NodeNames(names)).series}
     assert list(lines) == ["fsync :1", "fsync :2", "heartbeat"]
     first = round(START + 5 - axis.start)
     assert lines["heartbeat"][first - 1 : first + 11] == [None, *[10.0] * 5, *[750.0] * 5, None]

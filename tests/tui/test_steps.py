@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome, expected_trial_count
 from confman_tui.results.model import DrillRound
 from confman_tui.results.seconds_bucket import SecondsBucket
@@ -74,7 +75,7 @@ def test_the_expected_trials_are_within_one_of_a_steady_search(limit):
 )
 def test_a_round_is_marked_unless_it_is_known_to_be_within_the_limit(changes, downtime, tone):
     round_ = replace(DrillRound(1, 3, None, True, "", None, downtime=(0.5, 0.01)), **changes)
-    step = with_round(FIRST, round_, {}, 1.0)
+    step = with_round(FIRST, round_, NO_NAMES, 1.0)
     assert (step.cells["downtime"], step.tone) == (downtime, tone)
 
 

@@ -34,7 +34,7 @@ def error_pipe() -> int:
 
 
 def _receive_errors(source: int) -> None:
-    with os.fdopen(source, "rb", buffering=0) as lines:
+    with os.fdopen(source, "rb") as lines:
         for line in lines:
             try:
                 report = msgspec.json.decode(line, type=_ErrorReport)

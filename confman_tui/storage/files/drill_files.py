@@ -28,6 +28,7 @@ from confman_tui.storage.files.election_files import (
     reads_document,
     recovery_document,
     recovery_fields,
+    saved_election_document,
     verification_document,
     verification_fields,
 )
@@ -119,7 +120,7 @@ def save_drill(
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
     rounds = [
-        {**row, **_round_fields_only_in_json(round_)}
+        {**row, **_round_fields_only_in_json(round_, _node_names_of(drill))}
         for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
     ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
@@ -138,7 +139,7 @@ def _node_names_of(drill: DrillEnded) -> NodeNames:
     return NO_NAMES if drill.load is None else NodeNames(drill.load.node_names)
 
 
-def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
+def _round_fields_only_in_json(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
     fault = round_.fault
     return {
         "total": round_.total,
@@ -147,6 +148,7 @@ def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
         "fault_at": iso(fault.at, "microseconds") if fault is not None else None,
         "fault_by": fault.by if fault is not None else None,
         "injected_fault": fault_document(fault),
+        "election": round_.election and saved_election_document(round_.election, names),
         "own_downtime": to_json(round_.downtime),
         "ok_per_tenth": to_json(round_.ok_per_tenth),
     }
@@ -186,6 +188,7 @@ def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str,
             "at": from_iso(row["fault_at"]),
             "by": row["fault_by"] or "",
         }
+    power_cuts_at = [fault["at"]] if fault is not None and fault["power_cut"] else []
     return {
         **row,
         **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
@@ -193,6 +196,6 @@ def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str,
         "downtime": row.get("own_downtime", (gap, row["uncertainty_s"]) if has_own_downtime else None),
         "number": row["round"],
         "fault": fault,
-        "election": election_fields(election) if election is not None else None,
+        "election": election_fields(election, power_cuts_at) if election is not None else None,
         "back": recovery_fields(back) if (back := row.get("back")) is not None else None,
     }

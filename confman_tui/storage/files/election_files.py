@@ -3,7 +3,7 @@ and read checks."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import fields, replace
 from itertools import chain
 from pathlib import Path
@@ -11,7 +11,7 @@ from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
-from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
@@ -43,8 +43,11 @@ _STALE_READ_COLUMNS = (
 
 def election_document(election: Election, names: NodeNames = NO_NAMES) -> dict[str, Any]:
     """Serialize an election. Phases are seconds from its start."""
-    whole_fault = {"injected_fault": fault_document(election.fault)}
-    return {**_election_row(election), **whole_fault, **election_record(election, names)}
+    return {**_election_row(election), **election_record(election, names)}
+
+
+def saved_election_document(election: Election, names: NodeNames) -> dict[str, Any]:
+    return {**election_document(election, names), "injected_fault": fault_document(election.fault)}
 
 
 def fault_document(fault: Fault | None) -> dict[str, Any] | None:
@@ -93,16 +96,17 @@ def _election_row(election: Election, utc_offset_at: float | None = None) -> dic
     return {name: document[name] for name in _COLUMNS}
 
 
-def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Convert an election's JSON to `Election` fields, without checking types. Raises KeyError if one is missing."""
+def election_fields(document: Mapping[str, Any], power_cuts_at: Collection[float] = ()) -> dict[str, Any]:
+    """Convert an election's JSON to `Election` fields, without checking types. Raises KeyError if one is missing.
+    Up to 0.9.0, only its outage or round tells that its fault hit all nodes: ``power_cuts_at`` has those times."""
     if not set(_COLUMNS) - _COLUMNS_MISSING_IN_EARLY_VERSIONS <= document.keys():
         raise KeyError("a step or figure")
     origin = from_iso(document["origin"])
-    fault = fault_fields(document.get("injected_fault"))
-    if fault is None and document["fault"] is not None:  # up to 0.9.0
-        node = document["fault_node"] or ""
-        by = document["fault_by"] or ""
-        fault = {"kind": document["fault"], "node": node, "at": origin, "by": by}
+    fault = None
+    if document["fault"] is not None:
+        is_power_cut = any(abs(at - origin) < SAME_ONSET_S for at in power_cuts_at)
+        fault = fault_fields(document.get("injected_fault")) or {"at": origin, "power_cut": is_power_cut}
+        fault |= {"kind": document["fault"], "node": document["fault_node"] or "", "by": document["fault_by"] or ""}
     return {**document, "origin": origin, "fault": fault}
 
 

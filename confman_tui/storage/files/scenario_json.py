@@ -15,7 +15,7 @@ from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.elections.election import cause_counts
-from confman_tui.history.finding import Finding
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT, Cause, ServerReply
 from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
@@ -38,6 +38,7 @@ from confman_tui.storage.files.election_files import (
     reads_document,
     recovery_document,
     recovery_fields,
+    saved_election_document,
     verification_document,
     verification_fields,
 )
@@ -47,6 +48,7 @@ from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import run_note, saved_reason_of, saved_reasons
 
 _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
+_FAILING_STATUSES = (FindingStatus.FAILED, FindingStatus.INCONCLUSIVE)
 _OUTCOME_FIELDS_ONLY_IN_FILES = (
     *("reads_failed", "writes_failed", "file_error", "task_errors", "locustfile_exit_code", "locust_exit_code"),
     *("errors_accepted", "shape_users", "reset_ignored"),
@@ -115,13 +117,18 @@ def saved_scenario_document(result: ScenarioResult) -> dict[str, Any]:
     histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
     if outcome.uncorrected is not None:
         histograms["uncorrected"] = outcome.uncorrected.histogram
+    document = scenario_document(result)
+    if result.watch is not None:
+        document["watch"]["poll_timeout_s"] = result.watch.pace.poll_timeout_s
+    names = NodeNames(result.node_names)
     return {
-        **scenario_document(result),
+        **document,
+        "elections": [saved_election_document(election, names) for election in result.elections],
         **to_json(copied_fields(outcome, *_OUTCOME_FIELDS_ONLY_IN_FILES)),
         "is_trial": result.is_trial,
         "histograms": histograms,
-        "named_histograms": {name: part.histogram for name, part in outcome.named.items()},
-        "recorded_findings": findings_document((*result.findings, *map(Finding.of_saved_reason, result.troubles))),
+        "named_histograms": [part.histogram for part in outcome.named.values()],
+        "recorded_findings": findings_document(result.findings),
         "parts": [saved_scenario_document(part) for part in result.parts],
     }
 
@@ -313,7 +320,6 @@ def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
     return {
         "poll_ms": rounded(usage.pace.poll_s * 1000, 3),
         "poll_alert_ms": rounded(usage.pace.poll_alert_s * 1000, 3),
-        "poll_timeout_s": rounded(usage.pace.poll_timeout_s),
         "probe": "auto" if probe_s is None else rounded(probe_s * 1000, 3) or "off",
         **copied_fields(usage, "polls", "probe_writes", "scrapes"),
         "alert_s": rounded(usage.alert_s),
@@ -333,15 +339,24 @@ def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
     """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
+    result = _with_unknown_failures(result, document.get("findings", ()))
     result = result if "caveat" in document else _with_caveat_of_old_note(result)
     return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
+
+
+def _with_unknown_failures(result: ScenarioResult, saved: Iterable[Mapping[str, Any]]) -> ScenarioResult:
+    """Keep the saved failures that neither were recorded nor follow from the counts, such as a later version's."""
+    failures = [from_json(finding, Finding) for finding in saved if finding["status"] in _FAILING_STATUSES]
+    known = {finding.check for finding in (*result.findings, *findings_of(result))} if failures else set()
+    unknown = [finding for finding in failures if finding.check not in known]
+    return replace(result, findings=(*result.findings, *unknown))
 
 
 def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     if document["failures"] > document["requests"]:
         raise ValueError("more failures than requests")
     histograms = document.get("histograms", {})
-    named = document.get("named_histograms", {})
+    named_histograms = iter(document.get("named_histograms", ()))
     uncorrected = document.get("uncorrected")
     if uncorrected is not None:
         uncorrected = {**uncorrected, "histogram": histograms.get("uncorrected", "")}
@@ -362,7 +377,7 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             for kind, part in document.get("operations", {}).items()
         },
         "named": {
-            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": named.get(part["name"], "")}
+            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": next(named_histograms, "")}
             for part in document.get("named_requests", ())
         },
         "server_replies": [_reply_fields(reply) for reply in document.get("server_replies", ())],
@@ -403,15 +418,16 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     # early versions saved these only as settings of the whole program
     settings = document.get("settings", {})
     strict = {"strict": settings.get("strict", False), "strict_reads": settings.get("check_reads") == "strict"}
+    faults = filter(None, (outage.get("fault") for outage in document.get("outages", ())))
+    power_cuts_at = [from_iso(fault["at"]) for fault in faults if fault.get("power_cut")]
     return {
         **strict,
         "read_role": _read_role_in_early_version(document),
         **document,
-        # ``findings`` and ``troubles`` are derived from these
-        **({"findings": document["recorded_findings"], "troubles": ()} if "recorded_findings" in document else {}),
+        **_recorded_findings_fields(document),
         "scenario": "" if scenario == document["name"] else scenario,
         "outcome": _outcome_fields(document),
-        "elections": [election_fields(election) for election in document["elections"]],
+        "elections": [election_fields(election, power_cuts_at) for election in document["elections"]],
         "outages": [
             {**_with_parsed_time(outage, "start"), "fault": fault_fields(outage.get("fault"))}
             for outage in document.get("outages", ())
@@ -431,6 +447,14 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
         "parts": [result_fields(part) for part in document.get("parts", ())],
     }
+
+
+def _recorded_findings_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Up to 0.9.0, only ``findings`` and ``troubles`` were saved, which follow from the recorded findings."""
+    if (recorded := document.get("recorded_findings")) is None:
+        return {}
+    has_troubles = any(not finding["check"] for finding in recorded)
+    return {"findings": recorded, "troubles": ()} if has_troubles else {"findings": recorded}
 
 
 def _read_role_in_early_version(document: Mapping[str, Any]) -> ReadRole | None:

@@ -16,7 +16,6 @@ from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAnd
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model.outcome import UncorrectedLatencies
 from confman_tui.results.disruptions import Outage, RunFault
-from confman_tui.results.findings import findings_of
 from confman_tui.results.model import (
     Change,
     Comparison,
@@ -30,7 +29,6 @@ from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
-from confman_tui.wording.finding_text import worded
 from tests.support import result_samples
 
 _KEYS = {
@@ -48,6 +46,8 @@ _KEYS = {
         " unobserved node_names longest_failure_s node_times parts caveat error_causes reproduce node_data left_out_s"
         " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
         " stall_unfinished missed_elections unobserved_writes_s lower_bounds"
+        " reads_failed writes_failed is_trial recorded_findings named_histograms file_error task_errors shape_users"
+        " locustfile_exit_code locust_exit_code errors_accepted reset_ignored"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -56,7 +56,7 @@ _KEYS = {
         "claim_s serving_s agree_s first_write_s without_writes_s uncertainty_s write_uncertainty_s "
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users "
-        "explanation diagnosis restart_away_s has_others_stall events context"
+        "explanation diagnosis restart_away_s has_others_stall events context injected_fault"
     ),
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (
@@ -81,16 +81,16 @@ _KEYS = {
     "generator_bound": "seconds reason advice since bottleneck",
     "outages": (
         "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts "
-        "diagnosis had_election"
+        "diagnosis had_election unobserved_s"
     ),
-    "unobserved": "start end seconds cause node asleep_s stalled_by",
+    "unobserved": "start end seconds cause node asleep_s stalled_by failed_process",
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
         "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu others_cpu usable_cpu"
     ),
     "generator.hub_lag_ms": "mean max",
-    "watch": "poll_ms poll_alert_ms probe polls probe_writes alert_s scrapes",
+    "watch": "poll_ms poll_alert_ms poll_timeout_s probe polls probe_writes alert_s scrapes",
     "node_metrics": (
         "node since until to_candidate to_leader to_follower pre_votes heartbeats appends applies flushes "
         "deleted_bytes restarts slow_applies pending"
@@ -203,9 +203,7 @@ def test_every_key_stays_and_every_value_comes_back(tmp_path):
         declared = SCRAPED_METRICS if path == "node_metrics" else ()
         assert set(holder) == {*names.split(), *declared}, path
     back, whole = read_summary(file)
-    assert back == replace(
-        saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
-    )
+    assert back == replace(saved, outcome=replace(saved.outcome, files=()))
     assert whole == document
     del document["returns"], document["node_metrics"], document["watch"]["scrapes"]
     early = result_from(document)

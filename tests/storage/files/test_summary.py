@@ -11,11 +11,9 @@ from hypothesis import strategies as st
 
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.results.findings import findings_of
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import json_document, read_summary, save_result
-from confman_tui.wording.finding_text import worded
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 
@@ -65,9 +63,7 @@ def test_saved_results_are_read_back(tmp_path):
         "bench-small-000,key-a/b,lost,0,0,nothing",
     ]
     path = tmp_path / "small-write-10u_summary.json"
-    assert read_summary(path)[0] == replace(
-        saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
-    )
+    assert read_summary(path)[0] == replace(saved, outcome=replace(saved.outcome, files=()))
     document = json.loads(path.read_text())
     assert document["settings"]["users"] == 10
     assert document["verification"]["without"] == [{"node": result_samples.NODES[2], "why": "not ready for 30 s"}]
