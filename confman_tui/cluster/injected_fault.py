@@ -11,6 +11,7 @@ SAME_ONSET_S = 1.0
 """An outage that begins within this time of a fault begins with it: requests may be in flight or late."""
 BY_USER = "you"
 """The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
+BY_EXIT = "exit"
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,7 +20,8 @@ _FILE_NAME = f"traceback-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}.txt"
 
 def error_summary(error: BaseException) -> str:
     """Return the exception's type and message, without known secrets."""
-    return hide_in_message(str(error) if isinstance(error, ChildError) else f"{type(error).__name__}: {error}")
+    kind = "" if isinstance(error, ChildError) else type(error).__name__
+    return hide_in_message(": ".join(filter(None, (kind, str(error)))))
 
 
 def traceback_text(error: BaseException) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from threading import RLock
 
 from confman_tui.cluster.fault_command import FaultCommand
-from confman_tui.cluster.injected_fault import BY_USER, Fault
+from confman_tui.cluster.injected_fault import BY_EXIT, BY_USER, Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl, NotTheNodeError
@@ -307,7 +307,7 @@ class FaultInjector:
         for fault in self.active_faults():
             if fault.kind is FaultKind.PAUSE:
                 with suppress(FaultRefusedError):  # its process is gone, so nothing is paused any more
-                    self.inject(FaultKind.RESUME, fault.node, "exit")
+                    self.inject(FaultKind.RESUME, fault.node, BY_EXIT)
 
     def recovery_advice(self, cycle: FaultCycle) -> str:
         """Return advice on how to bring back a node that this fault left down, or a local node's logged error."""

@@ -143,7 +143,7 @@ class Observer:
         self._began = True
 
     def _spawn(self) -> None:
-        self._spawned_at = time.monotonic()
+        self._spawned_at = self._clock()
         # each process has its own keys: if two probes wrote the same key, one write would seem altered
         run_id = secrets.token_hex(3)
         self._run_ids.append(run_id)
@@ -174,7 +174,7 @@ class Observer:
         self._release_process()
         self._crash_error = ""
         while True:
-            await asyncio.sleep(max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - time.monotonic()))
+            await asyncio.sleep(max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - self._clock()))
             try:
                 self._spawn()
                 break

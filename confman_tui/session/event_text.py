@@ -267,7 +267,8 @@ def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
     reason = window.reason
     if reason is not None and reason.continues and len(window.parts) < 2:
         return None
-    text = f"writes resumed after {numbers.seconds(window.seconds or 0.0)} of downtime"
+    at_least = "at least " if window.unobserved_s else ""
+    text = f"writes resumed after {at_least}{numbers.seconds(window.seconds or 0.0)} of downtime"
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
     if why := downtime_reason_text(window):
         text += f": {why}"
@@ -296,7 +297,9 @@ def _diagnosed_downtime_line(event: DowntimeDiagnosed, names: NodeNames, now: fl
 def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
     length = numbers.seconds(event.window.seconds or 0.0)
     text = f"with all its writes reported, the downtime was {length}"
-    if not event.is_downtime:
+    if event.window.unobserved_s:
+        text = "this program did not observe all of that downtime, so its length is unknown"
+    elif not event.is_downtime:
         text = f"the gap of {length} was not downtime: acknowledgements were reported late"
     return EventLine(event.window.end or now, "↻", text, Topic.CLUSTER)
 

@@ -14,7 +14,7 @@ from dataclasses import replace
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.health.member_names import names_in
-from confman_tui.cluster.injected_fault import BY_USER
+from confman_tui.cluster.injected_fault import BY_EXIT
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_CRASH, ClusterError
 from confman_tui.core.event_loop import threadsafe
@@ -290,7 +290,7 @@ class Session:
         self.interrupt()
         if self.connection is not None and self.interactive and not self._closed:  # a schedule undoes its own faults
             with contextlib.suppress(FaultRefusedError):  # `close` names the nodes that stay impaired
-                self.connection.incidents.fault_tracker.undo_all(by=BY_USER, if_any=True)
+                self.connection.incidents.fault_tracker.undo_all(by=BY_EXIT, if_any=True)
         self.report_finding(finding)
 
     @property

@@ -10,6 +10,7 @@ from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.clock import Clock
+from confman_tui.core.periods import covered_s
 from confman_tui.results.timeline.cluster_events import WindowClosed, WindowRevised, WritesAcknowledged
 from confman_tui.results.timeline.roles import MAX_RECORDS
 
@@ -41,7 +42,9 @@ class DowntimeReporter:
                 WritesAcknowledged(drained.counts, drained.at, self.ongoing, drained.retracted, acknowledging_nodes)
             )
         for window in drained.disproved:
-            self._emit(WindowRevised(self._ended.pop(window.end, window), is_downtime=False))
+            unobserved_s = covered_s(self._recorder.stream.record.own_stalls, window.start, window.end or drained.at)
+            reported = replace(self._ended.pop(window.end, window), unobserved_s=unobserved_s)
+            self._emit(WindowRevised(reported, is_downtime=False))
         for window in drained.revised:
             self._emit(WindowRevised(self._keep(window)))
         for window in drained.closed:

@@ -243,7 +243,7 @@ class _RoundRunner:
                     host.current_election() is None
                     and (self._writes.last_processed_ack or 0.0) > down_since + ROLLING_RESTART_DOWN_S
                 )
-            return election_has("first_write_s")
+            return election_has("first_write_s") or self._have_writes_resumed_unobserved(cycle)
 
         # The leader may be kept, which is not a failure.
         if plan.kind.is_partial and not await self._wait_for(
@@ -252,12 +252,23 @@ class _RoundRunner:
             return False
         if not await self._wait_for_writes(cycle, resumed):
             return False
-        if host.election_of(cycle.fault) is not None:
+        if host.election_of(cycle.fault) is not None and not self._have_writes_resumed_unobserved(cycle):
             await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
         if host.ongoing_downtime is None or plan.power_cut:
             return True
         # Writes have stopped again. An undo might end this downtime, which would then look shorter than it is.
         return await self._wait_for_writes(cycle, lambda: host.ongoing_downtime is None)
+
+    def _have_writes_resumed_unobserved(self, cycle: FaultCycle) -> bool:
+        """Return whether this program's own stall has hidden when writes were possible again."""
+        stall_ends = [end for _, end in self._writes.record.own_stalls if end > cycle.fault.at]
+        if not stall_ends or (self._writes.last_processed_ack or 0.0) < max(stall_ends):
+            return False
+        election = self._host.election_of(cycle.fault)
+        if election is not None and election.first_write_s is None:
+            return True
+        gap = self._writes.longest_gap(cycle.fault.at, self._host.now())
+        return gap is not None and gap.window.unobserved_s > MIN_DOWNTIME_S
 
     async def _wait_for_writes(self, cycle: FaultCycle, have_resumed: Callable[[], bool]) -> bool:
         """Return whether writes resume within the limit, and before the fault ends early."""
@@ -330,11 +341,7 @@ class _RoundRunner:
             election = None
         if election is not None:
             election = with_event_limit(election, MAX_EVENTS_PER_RUN // self._plan.rounds)
-        gap = self._writes.longest_gap(cycle.fault.at, self._host.now())
-        if gap is not None and gap.window.unobserved_s > MIN_DOWNTIME_S:
-            reason = f"{gap.window.unobserved_s:.1f} s without writes were not observed"
-        else:
-            reason = self._why_inconclusive(cycle, election, writes_resumed)
+        reason = self._why_inconclusive(cycle, election, writes_resumed)
         graph = self._writes_around(fault, election)
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)
         result = replace(result, began=cycle.fault.at, ended=self._host.now(), was_leader=cycle.was_leader)
@@ -381,6 +388,8 @@ class _RoundRunner:
 
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan
+        if self._have_writes_resumed_unobserved(cycle):
+            return "its write downtime was not observed"
         if writes_resumed:
             return ""
         if cycle.leaderless_s is not None:
