@@ -8,18 +8,26 @@ import pytest
 from confman_tui.core.errors import Reason
 from confman_tui.load.metrics.generator_use import GAUGES, MeanAndMax
 from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands.check import run_check
 from confman_tui.results.command import CommandResult, saved_id_of_part
+from confman_tui.results.comparison.experiment import ExperimentResult
+from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import read_series, save_series, series_document
 from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore
+from tests.session.hunt.test_search import SHORT
+from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
+from tests.support.hunts import simulated_runner
 from tests.support.model_values import Filler, differences, with_rounded_floats
 from tests.support.result_samples import settings_for
 from tests.support.simulation.cluster import SimulatedCluster
@@ -90,6 +98,22 @@ def in_all_forms(result):
     """Summaries and reports only lay out the pages."""
     pages = command_pages(CommandResult((result,)))
     return {"model": result, "verdict": verdict_of(result), "json": DOCUMENTS[type(result)](result), "pages": pages}
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("simulation")
+async def test_the_result_of_a_hunt():
+    async with SimulatedCluster() as cluster:
+        live = await simulated_runner(SHORT, cluster).run()
+    saved = HuntResult(RunStore(Path("results")).find("latest").hunt())
+    assert_same(*([result.hunt, hunt_document(result), hunt_page(result)] for result in (live, saved)))
+
+
+def test_the_result_of_an_experiment(tmp_path):
+    live = ExperimentResult(experiment_of(drifting_pairs(6, 1.5), run_id="the-experiment"))
+    keep_experiment(tmp_path, live.experiment)
+    saved = ExperimentResult(RunStore(tmp_path).find("latest").experiment())
+    assert_same(*([result.experiment, result.document(), experiment_page(result)] for result in (live, saved)))
 
 
 @pytest.mark.usefixtures("simulation")
