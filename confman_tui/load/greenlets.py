@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import traceback
 from collections.abc import Callable
 from typing import Any
 
@@ -20,11 +21,16 @@ def supervise_hub() -> None:
     """Supervise every greenlet and callback of this thread, on which only our code and Locust's may run."""
 
     def report(error: BaseException) -> bool:
-        if isinstance(error, Exception) and not isinstance(error, _HANDLED_ELSEWHERE):
+        if isinstance(error, Exception) and not (isinstance(error, _HANDLED_ELSEWHERE) or _is_of_cpu_monitor(error)):
             report_unexpected(error)
         return True
 
     filter_printed_errors(report)
+
+
+def _is_of_cpu_monitor(error: Exception) -> bool:
+    """Locust's own monitor fails where processes can't be inspected. None of our results depends on it."""
+    return any(frame.name == "monitor_cpu_and_memory" for frame in traceback.extract_tb(error.__traceback__))
 
 
 def spawn_beside_locustfile(work: Callable[..., object], *arguments: object) -> Any:

@@ -288,10 +288,10 @@ class Session:
         if self.run is not None:
             self.run.findings.append(finding)
         self.interrupt()
+        self.report_finding(finding)
         if self.connection is not None and self.interactive and not self._closed:  # a schedule undoes its own faults
             with contextlib.suppress(FaultRefusedError):  # `close` names the nodes that stay impaired
                 self.connection.incidents.fault_tracker.undo_all(by=BY_EXIT, if_any=True)
-        self.report_finding(finding)
 
     @property
     def was_ended_by_user(self) -> bool:

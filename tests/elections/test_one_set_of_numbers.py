@@ -62,7 +62,7 @@ def shown_texts(election):
     yield from (*picture.title_parts, picture.times, picture.explanation, *map(phase_text, picture.phases))
     yield from (f"{title} {cell}" for title, cell in zip(table.heading, table.rows[0], strict=True))
     yield election_text(election)
-    yield election_summary_text(election, {})
+    yield election_summary_text(election, NO_NAMES)
     yield from (f"{row.time} {row.text}" for row in last_rows.values() if "serving" in picture.times)
     if "win" in last_rows and "elected" in picture.times:
         yield f"elected {last_rows['win'].time}"

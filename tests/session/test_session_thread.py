@@ -321,7 +321,7 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, m
 
 
 @pytest.mark.heavy
-def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
+def test_a_defect_of_a_command_ends_the_session(home, server, monkeypatch):
     def broken(*_, **__):
         raise ZeroDivisionError("a defect")
 
@@ -331,9 +331,8 @@ def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
     until(events, phase(Phase.IDLE))
     session.revive()
     until(events, lambda event: isinstance(event, NoticeGiven) and "a defect): this is a bug" in event.text)
-    session.quit()
     assert session.join(DEADLINE_S)
-    assert isinstance(session.crash, ZeroDivisionError)
+    assert session.result.verdict.exit_code == 70
 
 
 def test_a_defect_before_the_first_command_leaves_no_caller_waiting(home, monkeypatch):

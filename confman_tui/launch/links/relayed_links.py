@@ -11,6 +11,7 @@ import psutil
 
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import start
+from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.links.link_states import LinkStates, RelayPlan
 
@@ -68,7 +69,7 @@ class RelayedLinks:
         self._update_relay()
 
     def is_stopped(self) -> bool:
-        with suppress(psutil.Error):
+        with suppress(*PROCESS_ERRORS):
             return psutil.Process(self.relay.pid).status() in (psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP)
         return False
 

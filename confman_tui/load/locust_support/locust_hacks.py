@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import importlib
+import inspect
 from collections.abc import Callable, Iterable, Iterator
 from types import SimpleNamespace
 from typing import Any
@@ -206,6 +207,12 @@ def run_main(locustfile: str) -> None:
 
 
 # -- runners
+
+
+def prepare_quick_stop() -> None:
+    """Fill the table of all modules' files, which a runner's ``stop`` needs to name its caller. That takes about 0.1 s,
+    and would count as load. Unnecessary once Locust announces the stop first."""
+    inspect.getmodule(prepare_quick_stop.__code__)
 
 
 def replace_spawn_users(runner: Any, spawn_users: Callable[..., list[Any]]) -> None:

@@ -7,7 +7,6 @@ from __future__ import annotations
 import locust  # patches the standard library, so it comes before everything that uses sockets
 
 # isort: on
-import inspect
 import logging
 import os
 import sys
@@ -189,8 +188,7 @@ class LocustfileWorker:
         self._options.restore(self._environment.parsed_options)
         if self._to_workers is not None:
             self._to_workers.admit_workers()
-        # Locust's ``stop`` begins with this call. The first one blocks for about 0.1 s, which would count as load.
-        inspect.stack()
+        locust_hacks.prepare_quick_stop()
         self._send(self._description())
         start: StartUsers = self._receive()
         offset_s = ClockOffset(self._job.clock_anchor).seconds

@@ -19,7 +19,6 @@ from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 
 def main() -> int:
     (log,) = end_with_program()
-    pass_errors_to_program()
     remember_inherited(os.environ)
     try:
         options = receive(STDIN, WorkerConfig)
@@ -33,6 +32,7 @@ def main() -> int:
     prepare_locust()
     from confman_tui.load.workers.worker import serve_master
 
+    pass_errors_to_program()  # the master explains why a worker could not start
     try:
         serve_master(options)
     except NoMasterError as error:

@@ -117,12 +117,10 @@ def saved_scenario_document(result: ScenarioResult) -> dict[str, Any]:
     histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
     if outcome.uncorrected is not None:
         histograms["uncorrected"] = outcome.uncorrected.histogram
-    document = scenario_document(result)
-    if result.watch is not None:
-        document["watch"]["poll_timeout_s"] = result.watch.pace.poll_timeout_s
     names = NodeNames(result.node_names)
     return {
-        **document,
+        **scenario_document(result),
+        "poll_timeout_s": result.watch and result.watch.pace.poll_timeout_s,
         "elections": [saved_election_document(election, names) for election in result.elections],
         **to_json(copied_fields(outcome, *_OUTCOME_FIELDS_ONLY_IN_FILES)),
         "is_trial": result.is_trial,
@@ -326,14 +324,16 @@ def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
     }
 
 
-def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+def _monitoring_fields(document: Mapping[str, Any], poll_timeout_s: float | None) -> dict[str, Any]:
     probe = document["probe"]
     pace = {
         "poll_s": document["poll_ms"] / 1000,
         "poll_alert_s": document["poll_alert_ms"] / 1000,
         "probe_s": None if probe == "auto" else 0.0 if probe == "off" else probe / 1000,
     }
-    return {**document, "pace": {**document, **pace}}
+    if poll_timeout_s is not None:
+        pace["poll_timeout_s"] = poll_timeout_s
+    return {**document, "pace": pace}
 
 
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
@@ -443,7 +443,9 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "repeats": [{**run, "started": from_iso(run["started"])} for run in document.get("repeats", ())],
         "comparison": _with_parsed_time(document.get("comparison"), "kept_at"),
         "generator": _convert_if_present(document, "generator", _generator_fields),
-        "watch": _convert_if_present(document, "watch", _monitoring_fields),
+        "watch": _convert_if_present(
+            document, "watch", lambda watch: _monitoring_fields(watch, document.get("poll_timeout_s"))
+        ),
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
         "parts": [result_fields(part) for part in document.get("parts", ())],
     }

@@ -47,7 +47,7 @@ _KEYS = {
         " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
         " stall_unfinished missed_elections unobserved_writes_s lower_bounds"
         " reads_failed writes_failed is_trial recorded_findings named_histograms file_error task_errors shape_users"
-        " locustfile_exit_code locust_exit_code errors_accepted reset_ignored"
+        " locustfile_exit_code locust_exit_code errors_accepted reset_ignored poll_timeout_s"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -90,7 +90,7 @@ _KEYS = {
         "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu others_cpu usable_cpu"
     ),
     "generator.hub_lag_ms": "mean max",
-    "watch": "poll_ms poll_alert_ms poll_timeout_s probe polls probe_writes alert_s scrapes",
+    "watch": "poll_ms poll_alert_ms probe polls probe_writes alert_s scrapes",
     "node_metrics": (
         "node since until to_candidate to_leader to_follower pre_votes heartbeats appends applies flushes "
         "deleted_bytes restarts slow_applies pending"

@@ -2,7 +2,6 @@
 
 import asyncio
 import threading
-from types import SimpleNamespace
 
 import textual._time
 
@@ -15,14 +14,11 @@ from tests.support.simulation.session import simulated_session
 def simulate_the_tui(monkeypatch, cluster):
     """Give Textual's timers the simulated time, and do at once what the TUI does on threads."""
 
-    def thread(target, **options):
-        return SimpleNamespace(start=target)
-
     def session_for(settings, emit, make_demo, **options):
         return simulated_session(settings, emit, cluster, **options)
 
     monkeypatch.setattr(textual._time, "get_time", asyncio.get_running_loop().time)
-    monkeypatch.setattr(event_loop, "threading", SimpleNamespace(Thread=thread))
+    monkeypatch.setattr(event_loop, "start_thread", lambda work, name: work())
     monkeypatch.setattr(session_thread, "session_for", session_for)
 
 
