@@ -43,6 +43,8 @@ class NodeRecovery:
     """The winner of the election that the recovery caused, if known."""
     over: bool = False
     """Whether the measurement is complete, including the impact on throughput and leadership."""
+    unobserved_s: float = 0.0
+    """This program's own stall before the last step. The steps are then only upper bounds."""
 
     @property
     def total_s(self) -> float | None:

@@ -4,6 +4,7 @@ import pytest
 
 from confman_tui.observer import client
 from confman_tui.results.model import ThresholdState
+from confman_tui.results.timeline.incident_text import recovery_steps_text
 from confman_tui.session.events import FaultCaused
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
@@ -47,3 +48,10 @@ async def test_a_drill_does_not_keep_its_node_down_for_what_it_has_missed(record
     (round_,) = ended.session.result.drill.rounds
     assert (round_.judged, round_.reason) == (False, "its write downtime was not observed")
     assert round_.back.away_s < 15
+
+
+async def test_a_recovery_that_was_seen_late_is_an_upper_bound(recorded):
+    async with SimulatedCluster() as cluster:
+        line = "--scenario write-1u --duration 14 --faults 'kill follower @1s for 1s'"
+        (recovery,) = (await run_command(line, cluster, recorded)).result.returns
+    assert recovery_steps_text(recovery).startswith("responds after at most")

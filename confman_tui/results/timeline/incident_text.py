@@ -9,7 +9,6 @@ from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
-from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election, ElectionCause
@@ -166,7 +165,7 @@ def recovery_steps_text(recovery: NodeRecovery) -> str:
         ("caught up", "not seen to catch up", recovery.caught_up_s),
     )
     parts: list[str] = []
-    after = "after at most" if recovery.uncertainty_s > MIN_UNOBSERVED_S else "after"
+    after = "after at most" if recovery.unobserved_s else "after"
     for done, missing, after_s in steps:
         if after_s is None:
             return ", ".join([*parts, missing])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
@@ -12,8 +13,9 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import LogState
 from confman_tui.cluster.states import ClusterView, Fact, Poll
-from confman_tui.cluster.unobserved import Blindness, Unobserved
+from confman_tui.cluster.unobserved import Blindness, Unobserved, own_stalls_among
 from confman_tui.core.clock import Clock
+from confman_tui.core.periods import covered_s
 from confman_tui.elections.election import Election
 from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S
 from confman_tui.elections.record.limits import with_event_limit
@@ -187,7 +189,7 @@ class IncidentTracker(ChangeListener):
             self._report_elections_with_client_stalls(final=True)
         self._report_elections(self._stalled_write_counter.updated_elections(drained.at), stalled_writes_added=True)
         for recovery in self._recovery_timer.tick(drained.at):
-            self._report_recovery(recovery)
+            self._report_recovery(self._with_own_stall(recovery))
         if self._records.is_update_due(drained.at):
             self._update_records(is_concluding=False)
 
@@ -294,7 +296,12 @@ class IncidentTracker(ChangeListener):
     def recovery_after(self, undo: Fault) -> NodeRecovery | None:
         """Return the node's recovery measured so far since ``undo``; None if that action undid no fault."""
         other = next((other for other in self.recoveries if (other.node, other.at) == (undo.node, undo.at)), None)
-        return other or self._recovery_timer.partial_recovery(undo)
+        recovery = other or self._recovery_timer.partial_recovery(undo)
+        return recovery and self._with_own_stall(recovery)
+
+    def _with_own_stall(self, recovery: NodeRecovery) -> NodeRecovery:
+        stalls = own_stalls_among(self._monitor.observation.unobserved.of_cluster(recovery.at))
+        return replace(recovery, unobserved_s=covered_s(stalls, recovery.at, recovery.at + (recovery.total_s or 0.0)))
 
     def _report_recovery(self, recovery: NodeRecovery) -> None:
         self._monitor.observer.end_recovery_tracking(recovery.node)

@@ -34,7 +34,7 @@ _COLUMNS = (
     *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
 _COLUMNS_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
-_RECOVERY_COLUMNS = tuple(field.name for field in fields(NodeRecovery))
+_RECOVERY_COLUMNS = tuple(field.name for field in fields(NodeRecovery) if field.name != "unobserved_s")
 _STALE_READ_COLUMNS = (
     *("at", "node", "client", "key", "value", "newest", "broke", "age_s", "uncertainty_s", "ready"),
     *("fault", "fault_node", "fault_at"),
@@ -178,9 +178,8 @@ def write_recoveries(directory: Path, tier: str, scenario: str, recoveries: Sequ
     if not recoveries:
         remove(path)
         return None
-    return write_rows(
-        path, _RECOVERY_COLUMNS, [recovery_document(recovery, recoveries[0].at) for recovery in recoveries]
-    )
+    documents = [recovery_document(recovery, recoveries[0].at) for recovery in recoveries]
+    return write_rows(path, _RECOVERY_COLUMNS, [{name: row[name] for name in _RECOVERY_COLUMNS} for row in documents])
 
 
 def reads_document(verdict: ReadsVerdict | None) -> dict[str, Any] | None:

@@ -98,7 +98,7 @@ _KEYS = {
     "node_metrics.heartbeats": "count total_ms slowest_over_ms slowest_at_most_ms mean_ms p99_ms",
     "returns": (
         "node at fault by away_s answers_s follows_s caught_up_s uncertainty_s dip_s dip_share writes_missed "
-        "writes_failed election_s new_leader over"
+        "unobserved_s writes_failed election_s new_leader over"
     ),
     "availability": "node unserved_s times basis reads_failed",
     "faults": "kind node peer offset_s by amount step planned_s not_done command "
