@@ -248,17 +248,16 @@ def log_line_for(event: Event, names: NodeNames, logged_elections: Collection[fl
     logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
-    shown = names
-    line = event_text.log_line_of(event, shown, logged_elections, now)
+    line = event_text.log_line_of(event, names, logged_elections, now)
     if line is None:
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
     text = line.text
     if isinstance(event, NoticeGiven) and event.statement is not None:
-        text = statements_text([event.statement], shown) or text
+        text = statements_text([event.statement], names) or text
     elif isinstance(event, NoticeGiven | PhaseChanged):  # these come as finished texts
-        text = shown.in_quoted_text(text)
+        text = names.in_quoted_text(text)
     return LogLine(
         line.at,
         FAULT_UNDONE_GLYPH if isinstance(event, FaultCaused) and event.fault.kind not in ALL_FAULTS else line.glyph,

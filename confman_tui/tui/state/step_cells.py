@@ -104,8 +104,7 @@ def with_result(step: ListedStep, result: ScenarioResult, trial: Trial | None = 
     return replace(step, cells=cells, tone=tone, summary=summary, result=result)
 
 
-def with_round(step: ListedStep, round_: DrillRound, names: NodeNames, limit_s: float | None) -> ListedStep:
-    name_of = names
+def with_round(step: ListedStep, round_: DrillRound, name_of: NodeNames, limit_s: float | None) -> ListedStep:
     outcome, tone = _round_outcome(round_, limit_s)
     stall_s = round_metrics(round_)["client_stall_s"]
     cells = {
