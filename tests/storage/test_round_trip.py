@@ -25,7 +25,6 @@ from confman_tui.storage.files.series_files import read_series, save_series, ser
 from confman_tui.storage.files.summary import read_summary, save_result
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore
-from tests.session.hunt.test_search import SHORT
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.hunts import simulated_runner
 from tests.support.model_values import Filler, differences, with_rounded_floats
@@ -104,7 +103,7 @@ def in_all_forms(result):
 @pytest.mark.usefixtures("simulation")
 async def test_the_result_of_a_hunt():
     async with SimulatedCluster() as cluster:
-        live = await simulated_runner(SHORT, cluster).run()
+        live = await simulated_runner("--pattern isolated-leader --pattern power-cuts", cluster).run()
     saved = HuntResult(RunStore(Path("results")).find("latest").hunt())
     assert_same(*([result.hunt, hunt_document(result), hunt_page(result)] for result in (live, saved)))
 
