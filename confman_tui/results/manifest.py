@@ -316,7 +316,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         failed=sum(one.outcome.failures for one in results),
         elections=sum(not item.stalled for one in results for item in one.elections),
         longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
-        downtime_unfinished=any(item.is_lower_bound for one in results for item in one.outages),
+        downtime_unfinished=any(outage.is_lower_bound for result in results for outage in result.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lower_bounds=lower_bounds_in(*results),
         lost=sum(one.lost for one in verified) if verified else None,

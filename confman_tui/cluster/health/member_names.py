@@ -16,7 +16,11 @@ def display_names(nodes: Iterable[str], health: ClusterHealth | None) -> dict[st
     lose their common domain."""
     members = health.members if health is not None else ()
     uses = Counter(member.name for member in members)
-    own = {one.endpoint: one_line(one.name, 60) for one in members if ":" not in one.name and uses[one.name] == 1}
+    own = {
+        member.endpoint: one_line(member.name, 60)
+        for member in members
+        if ":" not in member.name and uses[member.name] == 1
+    }
     names = {node: own.get(node) or short for node, short in short_names(nodes).items()}
     if len({name.partition(".")[2] for name in names.values()}) == 1 and all(n[:1].isalpha() for n in names.values()):
         return {node: name if ":" in name else name.partition(".")[0] for node, name in names.items()}
