@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.errors import Reason
 from confman_tui.core.periods import Period
 from confman_tui.history.finding import Finding, FindingStatus
@@ -22,6 +22,8 @@ class ClusterNotObserved(Statement, frozen=True):
     why: str
     was_starved: bool = False
     """Whether all of that time the polling process waited for a core."""
+    cause: Blindness = Blindness.NOT_POLLED
+    """That of the longest interval."""
 
 
 class PartNotObserved(Statement, frozen=True):
@@ -56,5 +58,6 @@ def unobserved_finding(
     total_s = duration_s + sum(gap.asleep_s for gap in gaps)
     causes = "; ".join(dict.fromkeys(gap.cause_text for gap in gaps))
     was_starved = all(gap.stalled_by for gap in gaps)
-    statement = ClusterNotObserved(seconds=seconds, total_s=max(seconds, total_s), why=causes, was_starved=was_starved)
+    longest = max(gaps, key=lambda gap: gap.seconds)
+    statement = ClusterNotObserved(seconds, max(seconds, total_s), causes, was_starved, longest.cause)
     return Finding.of_check(CHECK, FindingStatus.WARNING, statement, *parts, metrics={"unobserved_s": seconds})

@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
-from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent
+from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent, ElectionEventKind, StepDownReason
 
 
 class ElectionCause(StrEnum):
@@ -85,7 +85,7 @@ class Election:
     evidence: str = ""
     """The evidence for the cause, as text."""
     transfer: bool = False
-    """Whether this was a leadership transfer, requested by this program or by anyone else."""
+    """Whether it was as quick as a leadership transfer. People are told of one only with `has_logged_handover`."""
     client_stall_s: float | None = None
     stalled_users: int = 0
     """The number of load users whose requests stalled, for up to ``client_stall_s`` seconds."""
@@ -102,6 +102,16 @@ class Election:
     @property
     def is_restart(self) -> bool:
         return self.restart_away_s is not None
+
+    @property
+    def has_logged_handover(self) -> bool:
+        return any(event.reason == StepDownReason.TRANSFER and event.node == self.old_leader for event in self.events)
+
+    @property
+    def may_be_transfer(self) -> bool:
+        """Whether it was as quick as one, and its winner logged no election timeout."""
+        timeout = (ElectionEventKind.TIMEOUT, self.new_leader)
+        return self.transfer and all((event.kind, event.node) != timeout for event in self.events)
 
     @property
     def own_stall_s(self) -> float | None:

@@ -6,13 +6,16 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.cluster.node_logs import LogSource
+from confman_tui.core.text.log_lines import LogLevel
 
 BRIEF_SILENCE = "brief_silence"
 """The ``reason`` of `ElectionEventKind.BACK` for a node that had only missed a few polls."""
 REFUSES_CLIENTS = "refuses_clients"
 """The ``reason`` of `ElectionEventKind.UNRESPONSIVE` for a node that has closed its port, but still runs."""
 SNAPSHOT_BEGUN = "begun"
-"""The ``reason`` of `ElectionEventKind.SNAPSHOT` for a snapshot's beginning."""
+"""The ``reason`` of `ElectionEventKind.SNAPSHOT` and `ElectionEventKind.DEFRAGMENTATION` for their beginning."""
+DISK_FULL = "disk_full"
+"""The ``reason`` of `ElectionEventKind.DISK_ERROR` if there was no space."""
 
 
 class ElectionEventKind(StrEnum):
@@ -54,6 +57,10 @@ class ElectionEventKind(StrEnum):
     """The node logged that it was told to stop, to leave the cluster or to seal itself."""
     SLOW_FSYNC = "slow_fsync"
     """The node logged that an fsync, which has just ended, took ``seconds``."""
+    DISK_ERROR = "disk_error"
+    """The node logged that a write to its disk failed."""
+    DEFRAGMENTATION = "defragmentation"
+    """The node logged that it began or ended defragmenting its database."""
 
 
 class RejectionReason(StrEnum):
@@ -117,7 +124,8 @@ class LoggedEvent:
     """The line's `NodeLogLine.at`."""
     node: str
     kind: ElectionEventKind
-    library: RaftLibrary
+    library: RaftLibrary | None
+    """None if any server may log such a line."""
     line: str
     term: int | None = None
     peer: str | None = None
@@ -128,6 +136,33 @@ class LoggedEvent:
     seconds: float | None = None
     election_timeout_ms: int | None = None
     """The shortest election timeout with which the node has started, if this is its start and it logged that."""
+
+
+@dataclass(frozen=True, slots=True)
+class UnusualLine:
+    """A message that its node does not usually log."""
+
+    at: float
+    node: str
+    level: str
+    """The name of a `LogLevel`, in lower case."""
+    text: str = ""
+    """A server's text. Empty on the user's own cluster, unless its lines may be saved."""
+
+    @property
+    def severity(self) -> LogLevel:
+        return LogLevel.__members__.get(self.level.upper(), LogLevel.INFO)
+
+
+@dataclass(frozen=True, slots=True)
+class NewMessage:
+    """A message that its node has not logged in the last seconds. It is never saved."""
+
+    line: UnusualLine
+    pattern: int
+    """The same for messages that differ only in their details, on any node."""
+    previous_at: float | None
+    """When the node last logged such a message; None if it was not seen to."""
 
 
 @dataclass(frozen=True, slots=True)

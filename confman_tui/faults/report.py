@@ -249,7 +249,7 @@ def undone_by_guard(cycle: FaultCycle) -> Statement:
 
 
 def graceful_kill(election: Election) -> Statement | None:
-    """State that the killed leader transferred its leadership, as in a graceful stop; None if it did not."""
-    if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
+    """State that the killed leader had a successor as quickly as in a graceful stop; None if it had not."""
+    if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.may_be_transfer:
         return None
     return GracefulKill(nodes=(election.fault.node,))

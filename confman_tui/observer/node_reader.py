@@ -19,7 +19,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.secret import Secret, remember
 from confman_tui.core.text.log_lines import LOG_FILE
-from confman_tui.elections.events import LoggedEvent
+from confman_tui.elections.events import LoggedEvent, NewMessage
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.log_command import CommandTrouble
 from confman_tui.observer.logs.own_logs import OwnLogs
@@ -58,6 +58,7 @@ class ReaderCommand(msgspec.Struct, frozen=True):
 
 class EventsRead(msgspec.Struct, frozen=True, tag=True):
     events: tuple[LoggedEvent, ...]
+    messages: tuple[NewMessage, ...] = ()
 
 
 class SourcesRead(msgspec.Struct, frozen=True, tag=True):
@@ -116,8 +117,9 @@ class _Reader:
             self._own_logs.follow_files(known.pids)
         self._own_logs.follow_commands(known.log_commands, known.responding, known.leader)
         self._logs.set_leader(known.leader.node)
-        if events := self._logs.poll():
-            send(self._sink, EventsRead(events))
+        read = EventsRead(self._logs.poll(), self._logs.new_messages.take())
+        if read.events or read.messages:
+            send(self._sink, read)
         self._report_sources()
         if is_due:
             self._due_at = at + PERIOD_S

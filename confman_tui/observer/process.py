@@ -336,6 +336,8 @@ class ObserverService:
         self._follower_checker.start_if_due(view)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
             self._scraper.on_poll(poll.node, self._poller.poll_s, self._polling_mode.fast)
+        elif self._scraper is not None and poll.kind is PollKind.TIMEOUT:
+            self._scraper.on_timeout(poll.node, self._polling_mode.fast)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._view_machine.changed)
 
 

@@ -131,7 +131,7 @@ class _NodeScraper:
 
 
 class Scraper:
-    """Scrapes each node when it is due, but only after a successful poll, so that a node that is down is left alone."""
+    """Scrapes each node when it is due, but only after a poll, so that a node that is down is left alone."""
 
     def __init__(
         self,
@@ -169,6 +169,13 @@ class Scraper:
             scraper.busy = True
             self._next_scrape_timer = asyncio.get_running_loop().call_later(poll_s / 2, self._on_timer, scraper)
 
+    def on_timeout(self, node: str, polling_fast: bool) -> None:
+        """Make a due scrape of a node whose poll has timed out. If it succeeds, the node is not frozen."""
+        scraper = self._nodes[node]
+        if scraper.has_metrics and not scraper.busy and self._clock() >= scraper.next_scrape_at(polling_fast):
+            scraper.busy = True
+            self._start(scraper, reports_failure=False)
+
     def scrape_all(self, nodes: Iterable[str]) -> None:
         for scraper in (self._nodes[node] for node in nodes):
             if scraper.has_metrics and not scraper.busy:
@@ -179,14 +186,18 @@ class Scraper:
         self._next_scrape_timer = None
         self._start(scraper)
 
-    def _start(self, scraper: _NodeScraper) -> None:
-        task = start_task(self._scrape(scraper), name=f"scrape {scraper.node}")
+    def _start(self, scraper: _NodeScraper, *, reports_failure: bool = True) -> None:
+        task = start_task(self._scrape(scraper, reports_failure), name=f"scrape {scraper.node}")
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    async def _scrape(self, scraper: _NodeScraper) -> None:
+    async def _scrape(self, scraper: _NodeScraper, reports_failure: bool) -> None:
         try:
-            self._report(await scraper.scrape(scraper.node in self.balancers))
+            scrape = await scraper.scrape(scraper.node in self.balancers)
+            if reports_failure or not scrape.detail:
+                self._report(scrape)
+            else:
+                scraper.has_metrics = True  # an error of a node in trouble does not show that it has none
         finally:
             scraper.busy = False
 

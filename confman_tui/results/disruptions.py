@@ -97,7 +97,7 @@ class Outage:
     def own_diagnosis(self) -> ElectionDiagnosis | None:
         """The diagnosis, if it tells something that neither a fault nor an election tells."""
         is_told = self.had_election or self.fault is not None
-        return None if is_told or self.diagnosis is None or self.diagnosis.is_unknown else self.diagnosis
+        return None if is_told or self.diagnosis is None or not self.diagnosis.tells_something else self.diagnosis
 
     @property
     def why(self) -> str:

@@ -22,6 +22,7 @@ from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S
 from confman_tui.elections.text.explanation import explanation_text
+from confman_tui.elections.text.of_diagnosis import unusual_lines_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -135,7 +136,7 @@ def _election_line(
 
 
 def _later_finding_line(election: Election, names: NodeNames, now: float) -> EventLine:
-    text = explanation_text(election, names)
+    text = f"{explanation_text(election, names)} {unusual_lines_text(election.diagnosis, names)}".rstrip()
     return EventLine(now, "◔", f"election of {names(election.new_leader)}: {text}", Topic.CLUSTER)
 
 
@@ -287,7 +288,7 @@ def _diagnosed_downtime_line(event: DowntimeDiagnosed, names: NodeNames, now: fl
     reason = main_reason(event.window.parts, event.window.reason)
     if event.window.reason is not None and event.window.reason.continues:
         return None
-    is_news = not diagnosis.is_unknown and DiagnosedCause.FAULT not in diagnosis.causes
+    is_news = diagnosis.tells_something and DiagnosedCause.FAULT not in diagnosis.causes
     texts = [downtime_diagnosis_text(diagnosis, names)] if is_news else []
     if reason is not None and reason.advice and diagnosis.may_be_only_slow:
         texts.append(reason.advice)

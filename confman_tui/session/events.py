@@ -12,7 +12,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.node_logs import LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.elections.election import Election
-from confman_tui.elections.events import LoggedEvent
+from confman_tui.elections.events import LoggedEvent, NewMessage, UnusualLine
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
@@ -209,6 +209,7 @@ class RaftEventsLogged:
     events."""
 
     events: tuple[LoggedEvent, ...]
+    messages: tuple[NewMessage, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,7 +220,8 @@ class UnsavedLinesRead:
     lines: tuple[NodeLogLine, ...] = ()
     skipped_lines: int = 0
     events: tuple[LoggedEvent, ...] = ()
-    """Those of a `RaftEventsLogged`, with their lines."""
+    new_lines: tuple[UnusualLine, ...] = ()
+    """The events and the messages of a `RaftEventsLogged`, with their text."""
 
 
 @dataclass(frozen=True, slots=True)

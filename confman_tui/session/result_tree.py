@@ -13,6 +13,8 @@ from confman_tui.results.command import CommandResult, Part
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.between_runs import CHECK as BETWEEN_RUNS
 from confman_tui.results.timeline.between_runs import between_runs_finding, long_downtime_between_runs
+from confman_tui.results.timeline.frequent_elections import CHECK as FREQUENT_ELECTIONS
+from confman_tui.results.timeline.frequent_elections import frequent_elections_finding
 from confman_tui.results.timeline.long_outages import CHECK as LONG_OUTAGE
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.tree import AnyResult, runs_in, with_run
@@ -99,7 +101,8 @@ class ResultTree:
 
     def update_incidents(self) -> None:
         """Give the command the elections, write downtime and recoveries that none of its runs has."""
-        findings = [finding for finding in self.result.own_findings if finding.check not in (BETWEEN_RUNS, LONG_OUTAGE)]
+        renewed = (BETWEEN_RUNS, LONG_OUTAGE, FREQUENT_ELECTIONS)
+        findings = [finding for finding in self.result.own_findings if finding.check not in renewed]
         runs = self.result.runs
         now = self._clock()
         cycles = (cycle for log in self._fault_logs for cycle in log.cycles if not cycle.no_effect_reason)
@@ -108,6 +111,10 @@ class ResultTree:
         findings += filter(
             None, [long_downtime_between_runs(self._timeline, runs, now, faults, self._usual_election_s)]
         )
+        if runs and not any(finding.check == FREQUENT_ELECTIONS for run in runs for finding in run.findings):
+            # a capacity search overloads the cluster on purpose
+            trials = [(run.outcome.started - run.warmup_s, run.outcome.ended) for run in runs if run.is_trial]
+            findings += filter(None, [frequent_elections_finding(self._timeline.elections, [*faults, *trials])])
         names = {**self.result.node_names, **self._timeline.node_names.by_url}
         self.result = replace(self.result, own_findings=tuple(findings), node_names=names)
 

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from math import ceil
+
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
 from confman_tui.checks.observed import ClusterNotObserved, PartNotObserved
 from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.restarts.model import restart_text
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted, name_list
+from confman_tui.elections.record.shared_traits import ElectionTrait
+from confman_tui.elections.text.of_traits import trait_text
 from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.results.number import duration, format_number
@@ -22,6 +27,7 @@ from confman_tui.results.timeline.between_runs import (
     RecoveryBetweenRuns,
     RestartBetweenRuns,
 )
+from confman_tui.results.timeline.frequent_elections import FrequentElections
 from confman_tui.results.timeline.long_outages import LongDowntime, TimeWithoutLeader
 from confman_tui.wording.base import (
     AT_RUN_END,
@@ -86,7 +92,7 @@ class WritesDidNotResumeWording(Wording[WritesDidNotResume]):
 
 
 class LongDowntimeWording(Wording[LongDowntime]):
-    advice = Advice("long write downtime", "read the nodes' logs for those seconds, and check the links between them")
+    advice = Advice("long write downtime", "read the nodes' logs for those seconds")
 
     def sentence(self, found: LongDowntime, names: NodeNames) -> str:
         when = " between runs" if found.is_between_runs else ""
@@ -102,6 +108,19 @@ class TimeWithoutLeaderWording(Wording[TimeWithoutLeader]):
         return f"there was no leader for {found.seconds:.1f} s; {why}{_others_text(found.times)}"
 
 
+class FrequentElectionsWording(Wording[FrequentElections]):
+    advice = Advice("frequent elections", "read each election's diagnosis, and the nodes' logs before it")
+
+    def sentence(self, found: FrequentElections, names: NodeNames) -> str:
+        text = f"{found.count:,} elections began within {ceil(found.seconds)} s"
+        if found.total > found.count:
+            text += f", of {found.total:,} in all"
+        if found.trait is None:
+            return text
+        trait = ElectionTrait(found.trait, next(iter(found.nodes), None), found.cause)
+        return f"{text}; {trait_text(trait, found.sharing, found.total, names)}"
+
+
 def _usual_election_text(usual_s: float) -> str:
     return f"an election usually takes under {usual_s:g} s"
 
@@ -113,11 +132,15 @@ def _others_text(times: int) -> str:
 class ClusterNotObservedWording(Wording[ClusterNotObserved]):
     advice = Advice(Reason.NOT_OBSERVED, "run it again from a machine that stays awake and connected")
     starved = advice.unless("this program got no CPU", "run it again on a machine with a free core")
+    silent = advice.unless("no node responded", "read the nodes' logs: they show whether the nodes worked meanwhile")
+    refused = advice.unless("the polls were throttled or denied", "check the credentials, and the nodes' rate limits")
 
     def sentence(self, found: ClusterNotObserved, names: NodeNames) -> str:
         return f"{found.seconds:.1f} s of {found.total_s:.1f} s were not observed: {found.why}"
 
     def advice_on(self, found: ClusterNotObserved, context: AdviceContext) -> Advice:
+        if found.cause is not Blindness.NOT_POLLED:
+            return self.silent if found.cause is Blindness.UNREACHABLE else self.refused
         return self.starved if found.was_starved else self.advice
 
 

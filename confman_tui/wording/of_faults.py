@@ -167,8 +167,8 @@ class GracefulKillWording(Wording[GracefulKill]):
 
     def sentence(self, found: GracefulKill, names: NodeNames) -> str:
         return (
-            f"the kill of {nodes_text(found, names)} behaved like a graceful stop, with a leadership transfer: the "
-            "command probably sends SIGTERM, and a crash would cost more"
+            f"the kill of {nodes_text(found, names)} behaved like a graceful stop, with a successor at once: if the "
+            "command sends SIGTERM, a crash would cost more"
         )
 
 

@@ -5,33 +5,33 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.elections.events import UnusualLine
+
 
 class DiagnosedCause(StrEnum):
-    """The manual's page on elections says what each means. Where that is not the whole rule, it is given here."""
+    """The manual's page on elections says which evidence each needs in order to stand alone."""
 
     FAULT = "fault"
     LEADER_ENDED = "leader_ended"
     LEADER_LEFT = "leader_left"
-    """It handed over or stepped down, and then stopped, left or was sealed; or it logged its shutdown."""
     LEADER_SILENT = "leader_silent"
     LEADER_CUT_OFF = "leader_cut_off"
-    """It did not hear of its successor for 1 s, although it stepped down or its disk was fast."""
     SLOW_DISK = "slow_disk"
-    """An fsync of about 1 s or more was under way; on Confman, a long apply on one node."""
+    DISK_ERROR = "disk_error"
+    DEFRAGMENTATION = "defragmentation"
     LINKS = "links"
-    """The followers had no leader for two of the system's default timeouts, or failed three times each. On Confman:
-    for one timeout in an unchanged term, or they logged timeouts to each other."""
     RETURNING_MEMBER = "returning_member"
-    """A member, voter or not, had been down or without a leader, and brought a higher term. Not if it had followed
-    since, or passed a pre-vote."""
     TRANSFER = "transfer"
-    """A successor led at once, and no follower had given up; or the leader logged its handover."""
     NO_QUORUM = "no_quorum"
     RESTART = "restart"
     OVERLOAD = "overload"
-    """Before the loss, the leader used half a core and three times its usual CPU, a snapshot took 1 s, or applies took
-    1.5 s on most nodes."""
+    OTHER = "other"
+    """Ends every list of usual causes."""
     UNKNOWN = "unknown"
+
+    @property
+    def label(self) -> str:
+        return _LABELS[self]
 
 
 class SymptomKind(StrEnum):
@@ -46,9 +46,13 @@ class SymptomKind(StrEnum):
     SILENT = "silent"
     USED_NO_CPU = "used_no_cpu"
     RAN_WHILE_SILENT = "ran_while_silent"
+    SERVED_METRICS = "served_metrics"
+    FAILED_WRITE = "failed_write"
+    DISK_FULL = "disk_full"
+    DEFRAGMENTED = "defragmented"
+    LOGGED_TIMEOUT = "logged_timeout"
     STEPPED_DOWN = "stepped_down"
     KEPT_LEADING = "kept_leading"
-    HANDOVER = "handover"
     LOGGED_HANDOVER = "logged_handover"
     UNAWARE = "unaware"
     LEADERLESS = "leaderless"
@@ -61,14 +65,16 @@ class SymptomKind(StrEnum):
     USUAL_DISK = "usual_disk"
     SLOW_APPLIES_EVERYWHERE = "slow_applies_everywhere"
     BUSY_CPU = "busy_cpu"
-    SLOW_HEARTBEAT = "slow_heartbeat"
-    SLOW_POLL = "slow_poll"
     LONG_SNAPSHOT = "long_snapshot"
     NOT_OBSERVED = "not_observed"
     NOT_POLLED = "not_polled"
     NOT_SAVED = "not_saved"
     NONE_RESPONDED = "none_responded"
     NOT_OF_RAFT = "not_of_raft"
+    # Only diagnoses that 0.9.0 saved have these.
+    HANDOVER = "handover"
+    SLOW_HEARTBEAT = "slow_heartbeat"
+    SLOW_POLL = "slow_poll"
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,14 +90,16 @@ class Symptom:
 
 @dataclass(frozen=True, slots=True)
 class ElectionDiagnosis:
-    """Every cause that the evidence allows, the likeliest first. One stands alone only on positive evidence."""
+    """One cause that has direct evidence, or else the usual causes of what was seen. Those of 0.9.0 lack ``other``."""
 
     causes: tuple[DiagnosedCause, ...]
     node: str | None = None
-    """The node that all these causes are about; None if they are about several, or different ones."""
+    """The node that the one cause is about."""
     evidence: tuple[Symptom, ...] = ()
+    """It begins with what happened to the leader."""
     leader: str | None = None
     """The node that led before."""
+    unusual_lines: tuple[UnusualLine, ...] = ()
 
     @property
     def only_cause(self) -> DiagnosedCause | None:
@@ -102,14 +110,34 @@ class ElectionDiagnosis:
         return self.causes in ((), (DiagnosedCause.UNKNOWN,))
 
     @property
+    def tells_something(self) -> bool:
+        return not self.is_unknown or bool(self.unusual_lines)
+
+    @property
     def may_be_only_slow(self) -> bool:
         """Whether the cluster may merely have had too much to do, so that a longer request timeout can help."""
         return self.is_unknown or DiagnosedCause.OVERLOAD in self.causes
 
     @property
+    def rules_out_transfer(self) -> bool:
+        if self.is_unknown or {DiagnosedCause.TRANSFER, DiagnosedCause.LEADER_LEFT}.intersection(self.causes):
+            return False
+        return self.only_cause is not None or self.symptom(SymptomKind.LOGGED_TIMEOUT, SymptomKind.UNAWARE) is not None
+
+    @property
+    def certain_cause(self) -> DiagnosedCause:
+        """The one cause or, without one, what the polls showed of the leader; else `DiagnosedCause.OTHER`."""
+        if self.only_cause is not None:
+            return self.only_cause
+        seen = self.evidence[0].kind if self.evidence else None
+        if seen is SymptomKind.SILENT and self.symptom(SymptomKind.SERVED_METRICS) is None:
+            return DiagnosedCause.LEADER_SILENT
+        return DiagnosedCause.LEADER_ENDED if seen is SymptomKind.REFUSED else DiagnosedCause.OTHER
+
+    @property
     def label(self) -> str:
-        """A few words for a table or a count, such as ``cut off or slow disk``."""
-        return "cause unclear" if len(self.causes) > 2 else " or ".join(_LABELS[cause] for cause in self.causes)
+        """A few words for a table or a count, such as ``slow disk``."""
+        return self.certain_cause.label
 
     def symptom(self, *kinds: SymptomKind) -> Symptom | None:
         return next((symptom for symptom in self.evidence if symptom.kind in kinds), None)
@@ -117,6 +145,10 @@ class ElectionDiagnosis:
 
 def of_fault(node: str, leader: str | None = None) -> ElectionDiagnosis:
     return ElectionDiagnosis((DiagnosedCause.FAULT,), node or None, (Symptom(SymptomKind.FAULT, node or None),), leader)
+
+
+def of_unknown_cause(symptom: Symptom) -> ElectionDiagnosis:
+    return ElectionDiagnosis((DiagnosedCause.UNKNOWN,), None, (symptom,))
 
 
 _LABELS = {
@@ -132,5 +164,8 @@ _LABELS = {
     DiagnosedCause.NO_QUORUM: "no quorum",
     DiagnosedCause.RESTART: "restart",
     DiagnosedCause.OVERLOAD: "overload",
+    DiagnosedCause.DISK_ERROR: "disk error",
+    DiagnosedCause.DEFRAGMENTATION: "defragmentation",
+    DiagnosedCause.OTHER: "cause unclear",
     DiagnosedCause.UNKNOWN: "cause unknown",
 }

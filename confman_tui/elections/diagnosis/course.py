@@ -12,7 +12,7 @@ from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.habits import habits_of
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, StepDownReason
-from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
+from confman_tui.elections.evidence.recorded import Quantity, RecordedEvidence, Standing
 
 SAME_MOMENT_S = 0.3
 """Polls can't order what happens within this time: it is a little more than their usual interval."""
@@ -88,21 +88,26 @@ class Course:
         """Return the events of these kinds that the node logged, or that any node did."""
         return [event for event in self.evidence.logged if event.kind in kinds and node in (None, event.node)]
 
-    def _logged_in_tenure(self, node: str | None, *kinds: ElectionEventKind) -> list[ElectionEvent]:
+    def logged_in_tenure(self, node: str | None, *kinds: ElectionEventKind) -> list[ElectionEvent]:
         won = self.logged(self.leader, ElectionEventKind.WIN, ElectionEventKind.BACK)
         led_since_s = max((event.at_s for event in won if event.at_s <= 0), default=-inf)
         return [event for event in self.logged(node, *kinds) if event.at_s > led_since_s]
+
+    def has_served_metrics(self, node: str, since_s: float, until_s: float) -> bool:
+        """Return whether the node did so well within this silence. One that is resumed serves whatever has waited."""
+        scrapes = (reading for reading in self.evidence.readings if reading.quantity is Quantity.SCRAPE_IN_SILENCE)
+        return any(scrape.node == node and since_s < scrape.until_s < until_s - LONG_SILENCE_S for scrape in scrapes)
 
     # -- the old leader
 
     @cached_property
     def logged_step_down(self) -> ElectionEvent | None:
-        step_downs = self._logged_in_tenure(self.leader, ElectionEventKind.STEP_DOWN)
+        step_downs = self.logged_in_tenure(self.leader, ElectionEventKind.STEP_DOWN)
         return next((event for event in step_downs if event.at_s > -LONG_SILENCE_S), None)
 
     @cached_property
     def logged_shutdown_s(self) -> float:
-        shutdowns = self._logged_in_tenure(self.leader, ElectionEventKind.SHUTDOWN)
+        shutdowns = self.logged_in_tenure(self.leader, ElectionEventKind.SHUTDOWN)
         return min((event.at_s for event in shutdowns), default=inf)
 
     @cached_property
@@ -223,13 +228,16 @@ class Course:
                     yield stretch.start_s
 
     @cached_property
+    def logged_timeout(self) -> ElectionEvent | None:
+        """The first election timeout that a follower logged, if that was before there was a successor."""
+        events = (event for event in self.logged_in_tenure(None, *_GIVING_UP) if event.node in self._present_followers)
+        return next(
+            (event for event in events if -LONG_SILENCE_S <= event.at_s <= self.successor_s + SAME_MOMENT_S), None
+        )
+
+    @property
     def logged_timeout_s(self) -> float:
-        """When a follower logged its first election timeout, if that was before there was a successor."""
-        events = self._logged_in_tenure(None, *_GIVING_UP)
-        since_s = -LONG_SILENCE_S
-        until_s = self.successor_s + SAME_MOMENT_S
-        times_s = (event.at_s for event in events if event.node in self._present_followers)
-        return min((at_s for at_s in times_s if since_s <= at_s <= until_s), default=inf)
+        return inf if self.logged_timeout is None else self.logged_timeout.at_s
 
     def failing_since(self, node: str, at_s: float) -> float:
         """Return since when the node had been down or silent at this time."""

@@ -1,14 +1,16 @@
-"""Lists every cause that the evidence allows.
+"""Names the cause of a loss if there is direct evidence for it, and otherwise the usual causes of what was seen.
 
 What came first decides which causes are possible at all, since everything later may be an effect:
 
     our fault, or a restart of all nodes      that
+    a write to disk failed                    see `from_logs.py`
     too many voters went away                 no quorum
     the leader refused connections            it ended, or left
-    the leader alone fell silent              it was frozen or starved, or its disk hung
+    the leader fell silent                    see `silent.py`
     the leader kept responding                see `responding.py`
 
-Further evidence then rules causes out. One stands alone only if something positive shows it.
+No cause is named because the others were ruled out, since there is always one more. Nor does timing name one, since the
+election timeout can be anything: it only decides which usual causes are offered.
 """
 
 from __future__ import annotations
@@ -18,29 +20,27 @@ from math import inf
 
 from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
-from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind, of_fault
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind, of_fault, of_unknown_cause
 from confman_tui.elections.diagnosis.course import FAILED, SAME_MOMENT_S, Course, Stretch
+from confman_tui.elections.diagnosis.from_logs import telling_lines, with_failed_writes
 from confman_tui.elections.diagnosis.other_members import missing_quorum
-from confman_tui.elections.diagnosis.responding import REMOVED_WITHIN_S, of_downtime_under_leader, of_responding_leader
+from confman_tui.elections.diagnosis.responding import of_downtime_under_leader, of_responding_leader, sign_of_leaving
+from confman_tui.elections.diagnosis.silent import causal_silence, of_silent_leader
 from confman_tui.elections.diagnosis.strain import Strain
-from confman_tui.elections.events import ElectionEventKind, StepDownReason
+from confman_tui.elections.diagnosis.usual_causes import usual_causes
 from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
 
-_HANDED_OVER_WITHIN_S = 0.25
 _MAY_HAVE_HANDED_OVER_WITHIN_S = 0.55
 """Of a refused poll. After a kill, the followers need an election timeout, less a heartbeat and a poll interval."""
-_BUSY_CORES = 0.25
-"""A process that gets this much is not starved."""
-_MOSTLY = 0.7
 _MAX_FAILURE_TIMEOUTS = 3
 """Followers replace a leader that has failed within this many election timeouts."""
-_WHOLE_SILENCE = 0.8
-"""An fsync of this share of a silence was not merely slowed by it."""
 
 
 def diagnose(evidence: RecordedEvidence) -> ElectionDiagnosis:
     course = Course(evidence)
-    diagnosis = replace(_by_what_came_first(course), leader=evidence.loss.leader)
+    diagnosis = replace(with_failed_writes(course, _by_what_came_first(course)), leader=evidence.loss.leader)
+    if diagnosis.only_cause not in (Cause.FAULT, Cause.RESTART):
+        diagnosis = replace(diagnosis, unusual_lines=telling_lines(course))
     if evidence.disturbed and len(diagnosis.causes) > 1:
         faults = (Symptom(SymptomKind.FAULT, node) for node in evidence.disturbed)
         causes = (Cause.FAULT, *diagnosis.causes)
@@ -55,7 +55,7 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
     if loss.is_restart or _were_all_restarted(course):
         return ElectionDiagnosis((Cause.RESTART,), None, (Symptom(SymptomKind.ALL_DOWN),))
     if not course.evidence.voter_count:
-        return _unknown(Symptom(SymptomKind.NOT_SAVED))
+        return of_unknown_cause(Symptom(SymptomKind.NOT_SAVED))
     if loss.is_downtime and _has_kept_leading(course):
         return _of_downtime(course)
     if (away := _away_as_leader_was_lost(course)) and not _did_leader_end_with_them(course):
@@ -64,16 +64,12 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
         shutdown = Symptom(SymptomKind.LOGGED_SHUTDOWN, course.leader)
         return ElectionDiagnosis((Cause.LEADER_LEFT,), course.leader, (shutdown,))
     if (blindness := _why_not_seen(course)) is not None:
-        return _unknown(blindness)
+        return of_unknown_cause(blindness)
     if (down := _down_while_leading(course)) is not None:
         return _of_ended_leader(course, down)
-    if (silence := _causal_silence(course)) is not None:
-        return _of_silent_leader(course, silence)
+    if (silence := causal_silence(course)) is not None:
+        return of_silent_leader(course, silence)
     return of_responding_leader(course)
-
-
-def _unknown(symptom: Symptom) -> ElectionDiagnosis:
-    return ElectionDiagnosis((Cause.UNKNOWN,), None, (symptom,))
 
 
 def _why_not_seen(course: Course) -> Symptom | None:
@@ -123,7 +119,7 @@ def _away_as_leader_was_lost(course: Course) -> tuple[Symptom, ...]:
 def _of_missing_quorum(course: Course, away: tuple[Symptom, ...]) -> ElectionDiagnosis:
     slow = Strain(course).slow_disk(of_leader=False) if course.habits.disk_may_silence else None
     if slow is not None and any(symptom.node == slow.node for symptom in away):
-        return ElectionDiagnosis((Cause.NO_QUORUM, Cause.SLOW_DISK), None, (*away, slow))
+        return usual_causes([*away, slow], [Cause.NO_QUORUM, Cause.SLOW_DISK])
     return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
 
 
@@ -143,9 +139,9 @@ def _has_kept_leading(course: Course) -> bool:
 def _of_downtime(course: Course) -> ElectionDiagnosis:
     """Diagnose write downtime during which the leader went on responding as the leader."""
     if not course.stretches(course.leader, until_s=0.0):
-        return _unknown(Symptom(SymptomKind.NOT_POLLED, course.leader or None))
+        return of_unknown_cause(Symptom(SymptomKind.NOT_POLLED, course.leader or None))
     if course.blind_s < course.loss.end_s:
-        return _unknown(Symptom(SymptomKind.NOT_OBSERVED))
+        return of_unknown_cause(Symptom(SymptomKind.NOT_OBSERVED))
     if away := missing_quorum(course, min(LONG_SILENCE_S, course.loss.end_s / 2)):
         return _of_missing_quorum(course, away)
     return of_downtime_under_leader(course)
@@ -157,7 +153,7 @@ def _of_downtime(course: Course) -> ElectionDiagnosis:
 def _down_while_leading(course: Course) -> Stretch | None:
     """Return the time in which the leader was down, unless a silence had already cost it its leadership."""
     down = course.first_while_leading(Standing.DOWN)
-    silence = _causal_silence(course)
+    silence = causal_silence(course)
     return None if down is None or (silence is not None and silence.start_s < down.start_s) else down
 
 
@@ -165,13 +161,14 @@ def _of_ended_leader(course: Course, down: Stretch) -> ElectionDiagnosis:
     leader = course.leader
     refused = Symptom(SymptomKind.REFUSED, leader)
     if _all_down_at(course) <= down.start_s + SAME_MOMENT_S and course.others:
-        return _unknown(Symptom(SymptomKind.NONE_RESPONDED))
+        return of_unknown_cause(Symptom(SymptomKind.NONE_RESPONDED))
     if course.standing_at(leader, down.end_s) is Standing.LEADS and course.deposed_s > down.end_s:
-        return _unknown(refused)  # the same process leads on, so only its port or our path to it was closed
-    if (leaving := _sign_of_leaving(course, down)) is not None:
+        return of_unknown_cause(refused)  # the same process leads on, so only its port or our path to it was closed
+    if (leaving := sign_of_leaving(course)) is not None:
         return ElectionDiagnosis((Cause.LEADER_LEFT,), leader, (leaving, refused))
-    causes = (Cause.LEADER_ENDED, Cause.LEADER_LEFT) if _may_have_handed_over(course, down) else (Cause.LEADER_ENDED,)
-    return ElectionDiagnosis(causes, leader, (refused,))
+    if _may_have_handed_over(course, down):
+        return usual_causes([refused], [Cause.LEADER_ENDED, Cause.LEADER_LEFT])
+    return ElectionDiagnosis((Cause.LEADER_ENDED,), leader, (refused,))
 
 
 def _may_have_handed_over(course: Course, down: Stretch) -> bool:
@@ -181,104 +178,4 @@ def _may_have_handed_over(course: Course, down: Stretch) -> bool:
     waited_s = course.successor_s - down.start_s
     # etcd closes its port first, and leads until its clients' requests have ended
     is_late = course.loss.term is not None and waited_s > course.evidence.longest_timeout_s + LONG_SILENCE_S
-    return is_late or waited_s <= _MAY_HAVE_HANDED_OVER_WITHIN_S
-
-
-def _sign_of_leaving(course: Course, down: Stretch) -> Symptom | None:
-    leader = course.leader
-    step_down = course.logged_step_down
-    if step_down is not None and step_down.reason == StepDownReason.TRANSFER:
-        return Symptom(SymptomKind.LOGGED_HANDOVER, leader)
-    if not course.habits.may_remove_dead_members:
-        removals = (stretch for stretch in course.changes(leader) if not stretch.is_member)
-        if any(stretch.start_s <= course.successor_s + REMOVED_WITHIN_S for stretch in removals):
-            return Symptom(SymptomKind.REMOVED, leader)
-    if not (course.habits.transfers and course.habits.is_known) or course.logged_timeout_s < inf:
-        return None
-    before = course.stretch_at(leader, down.start_s - 0.001)
-    patience_s = LONG_SILENCE_S if before is not None and course.is_of_step_down(before) else _HANDED_OVER_WITHIN_S
-    if course.successor_s - down.start_s <= patience_s:
-        return Symptom(SymptomKind.HANDOVER, leader)
-    return None
-
-
-# -- the leader fell silent
-
-
-def _causal_silence(course: Course) -> Stretch | None:
-    """Return the leader's longest silence before it was deposed, if it was silent for long enough to be deposed for
-    that. A starved leader responds now and then."""
-    silences = course.silences
-    if not silences:
-        return None
-    longest = max(silences, key=lambda stretch: stretch.seconds)
-    if course.deposed_s == inf:  # the leader stayed, or may still: nothing else has happened
-        return longest
-    silent_s = sum(stretch.seconds for stretch in silences)
-    is_mostly_silent = silent_s >= max(LONG_SILENCE_S, _MOSTLY * (course.deposed_s - silences[0].start_s))
-    return longest if longest.seconds >= LONG_SILENCE_S or is_mostly_silent else None
-
-
-def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
-    leader = course.leader
-    strain = Strain(course)
-    if not _has_another_responded(course, silence):
-        return _unknown(Symptom(SymptomKind.NONE_RESPONDED))
-    has_ended = silence.end_s < course.until_s
-    silent = Symptom(SymptomKind.SILENT, leader, round(silence.seconds, 3) if has_ended else None)
-    cores = strain.cores_during(silence)
-    # A process that waits for its disk can use too little CPU for one sample to show, or none if it has one thread.
-    if course.habits.is_known and len(cores) >= (2 if strain.slow_disk() else 1) and not any(cores):
-        return ElectionDiagnosis((Cause.LEADER_SILENT,), leader, (silent, Symptom(SymptomKind.USED_NO_CPU, leader)))
-    if not has_ended and silence.seconds < max(LONG_SILENCE_S, course.habits.step_down_silence_s):
-        return _unknown(silent)  # it is too early to tell
-    if silence.seconds < LONG_SILENCE_S and course.deposed_s == inf:
-        return _of_missed_polls(course, strain, silent)
-    causes, symptoms = _disk_of_silent_leader(course, strain, silence)
-    if causes[0] is not Cause.SLOW_DISK and _was_followed_throughout(course, silence):
-        return _unknown(silent)
-    if cores and min(cores) >= 2 * _BUSY_CORES:  # so it was neither frozen nor starved, but may have spun in a bug
-        strained = strain.overload or (Symptom(SymptomKind.BUSY_CPU, leader, min(cores)),)
-        causes = (Cause.OVERLOAD,) if strain.overload else (*causes, Cause.OVERLOAD)
-        return ElectionDiagnosis(causes, leader, (silent, *strained))
-    if strain.overload and not (cores and max(cores) < _BUSY_CORES):
-        return ElectionDiagnosis((Cause.OVERLOAD, *causes), leader, (silent, *symptoms, *strain.overload))
-    return ElectionDiagnosis(causes, leader, (silent, *symptoms))
-
-
-def _has_another_responded(course: Course, silence: Stretch) -> bool:
-    since_s = silence.start_s + min(SAME_MOMENT_S, silence.seconds / 2)
-    return any(course.responded_after(node, since_s) < silence.end_s for node in course.others)
-
-
-def _was_followed_throughout(course: Course, silence: Stretch) -> bool:
-    """Return whether the followers kept the leader for so long that it was silent only to us."""
-    is_long = silence.seconds > 2 * course.evidence.longest_timeout_s
-    return is_long and course.loss.term is not None and min(course.deposed_s, course.gave_up_s) == inf
-
-
-def _of_missed_polls(course: Course, strain: Strain, silent: Symptom) -> ElectionDiagnosis:
-    """Diagnose a leader that stayed, and was silent only for a moment, as a busy one can be."""
-    if strain.overload:
-        return ElectionDiagnosis((Cause.OVERLOAD,), course.leader, (silent, *strain.overload))
-    causes = (Cause.LEADER_SILENT,) if strain.was_idle else (Cause.LEADER_SILENT, Cause.OVERLOAD)
-    return ElectionDiagnosis(causes, course.leader, (silent, *strain.possible_overload))
-
-
-def _disk_of_silent_leader(
-    course: Course, strain: Strain, silence: Stretch
-) -> tuple[tuple[Cause, ...], tuple[Symptom, ...]]:
-    """Tell a hanging disk from a frozen process, which measures a long fsync too if it was frozen in one."""
-    slow = strain.slow_disk(at_least_s=_WHOLE_SILENCE * silence.seconds)
-    if not course.habits.disk_may_silence:
-        return ((Cause.LEADER_SILENT,), ()) if slow is None else ((Cause.LEADER_SILENT, Cause.SLOW_DISK), (slow,))
-    if (usual := strain.usual_disk) is not None:
-        return (Cause.LEADER_SILENT,), (usual,)
-    if slow is None:
-        return (Cause.LEADER_SILENT, Cause.SLOW_DISK), tuple(filter(None, [strain.slow_disk()]))
-    logged = course.logged(course.leader, *ElectionEventKind)
-    has_logged = any(silence.start_s < event.at_s < silence.end_s - LONG_SILENCE_S for event in logged)
-    cores = strain.cores_during(silence)
-    if has_logged or (len(cores) > 1 and sum(map(bool, cores)) > len(cores) / 2):
-        return (Cause.SLOW_DISK,), (slow, Symptom(SymptomKind.RAN_WHILE_SILENT, course.leader))
-    return (Cause.SLOW_DISK, Cause.LEADER_SILENT), (slow,)
+    return is_late or waited_s <= _MAY_HAVE_HANDED_OVER_WITHIN_S + course.habits.step_down_silence_s / 3

@@ -26,6 +26,8 @@ def missing_quorum(course: Course, at_s: float) -> tuple[Symptom, ...]:
             continue
         back_s = course.responded_after(node, at_s + SAME_MOMENT_S)
         is_down = course.standing_at(node, at_s + SAME_MOMENT_S) is Standing.DOWN
+        if not is_down and course.has_served_metrics(node, since_s, min(back_s, course.until_s)):
+            continue
         # Silence says something about a node only while the leader responds, and if it came first.
         has_witness = course.responded_after(course.leader, since_s + SAME_MOMENT_S) < min(back_s, course.until_s)
         if is_down or (has_witness and since_s < at_s and min(back_s, course.until_s) - since_s >= LONG_SILENCE_S):

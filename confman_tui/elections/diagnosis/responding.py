@@ -3,17 +3,16 @@
 Each of these is tried in turn, and the first that has evidence decides:
 
     it stepped down, and then left            `_of_leaving`
-    a successor followed at once              `_of_handover`
+    it logged a handover                      `_of_handover`
     a member came back with a higher term     `_of_returning_member`
     the followers could not elect either      `_of_links`
     it alone did not hear of its successor    `_of_unaware_leader`
 
-Otherwise only its heartbeats are known to have been late, which has many causes.
+Otherwise it is only known to have lost its leadership, which has many causes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from math import inf
 
 from confman_tui.core.silence import LONG_SILENCE_S
@@ -27,45 +26,56 @@ from confman_tui.elections.diagnosis.other_members import (
     returning_member,
 )
 from confman_tui.elections.diagnosis.strain import Strain
+from confman_tui.elections.diagnosis.usual_causes import usual_causes
 from confman_tui.elections.events import StepDownReason
 from confman_tui.elections.evidence.recorded import Standing
 
 _HANDOVER_S = 0.7
-"""An election timeout takes longer than this, even less a heartbeat interval."""
+"""A handover takes no longer. Neither does an election with a short timeout, or whose beginning the polls missed."""
 _UNAWARE_S = 1.0
 """A connected node hears of a new leader much sooner."""
-_NEXT_POLL_S = 0.4
-_ONE_VOTE_S = 0.05
-"""In a transfer, the old leader is without a leader only while the vote is under way."""
 _STOPPED_WITHIN_S = 2.0
 _DRAINED_WITHIN_S = 15.0
 """A Consul server that leaves goes on serving its clients for about 9 s."""
 REMOVED_WITHIN_S = 3.0
 """The member list is read again this soon after an election."""
 _ORDINARY_VOTE_S = 2.0
-_OF_THE_LEADER = frozenset(Cause) - {Cause.LINKS, Cause.NO_QUORUM, Cause.RETURNING_MEMBER}
 
 
 def of_responding_leader(course: Course) -> ElectionDiagnosis:
     strain = Strain(course)
     return (
         _of_leaving(course)
-        or _of_handover(course, strain)
+        or _of_handover(course)
         or _of_returning_member(course)
         or _of_links(course, strain)
         or _of_unaware_leader(course, strain)
-        or _of_late_heartbeats(course, strain)
+        or _of_lost_leadership(course, strain)
     )
 
 
-def _listing(course: Course, causes: Iterable[Cause], symptoms: Iterable[Symptom | None]) -> ElectionDiagnosis:
-    listed = tuple(dict.fromkeys(causes))
-    node = course.leader if _OF_THE_LEADER.issuperset(listed) else None
-    return ElectionDiagnosis(listed, node, tuple(filter(None, symptoms)))
+def _proven(cause: Cause, node: str | None, *symptoms: Symptom | None) -> ElectionDiagnosis:
+    return ElectionDiagnosis((cause,), node, tuple(filter(None, symptoms)))
 
 
 def _logged_reason(course: Course) -> str:
     return "" if course.logged_step_down is None else course.logged_step_down.reason
+
+
+def sign_of_leaving(course: Course) -> Symptom | None:
+    """Return what shows that a leader which has stopped did so on purpose."""
+    if _logged_reason(course) == StepDownReason.TRANSFER:
+        return Symptom(SymptomKind.LOGGED_HANDOVER, course.leader)
+    is_removed = _removed_s(course) < course.successor_s + REMOVED_WITHIN_S
+    return (
+        Symptom(SymptomKind.REMOVED, course.leader)
+        if is_removed and not course.habits.may_remove_dead_members
+        else None
+    )
+
+
+def _removed_s(course: Course) -> float:
+    return min((stretch.start_s for stretch in course.changes(course.leader) if not stretch.is_member), default=inf)
 
 
 def _of_leaving(course: Course) -> ElectionDiagnosis | None:
@@ -73,20 +83,19 @@ def _of_leaving(course: Course) -> ElectionDiagnosis | None:
     if course.polled_step_down is None or _logged_reason(course) == StepDownReason.NO_QUORUM:
         return None
     if course.polled_step_down.standing is Standing.SEALED:
-        return _listing(course, [Cause.LEADER_LEFT], [Symptom(SymptomKind.SEALED, leader)])
+        return _proven(Cause.LEADER_LEFT, leader, Symptom(SymptomKind.SEALED, leader))
     later = course.stretches(leader, course.step_down_s, course.step_down_s + _DRAINED_WITHIN_S)
     down_s = min((stretch.start_s for stretch in later if stretch.standing is Standing.DOWN), default=inf)
-    removed_s = min((stretch.start_s for stretch in later if not stretch.is_member), default=inf)
+    removed_s = _removed_s(course)
     refused = Symptom(SymptomKind.REFUSED, leader) if down_s < inf else None
     removed = Symptom(SymptomKind.REMOVED, leader) if removed_s < course.successor_s + REMOVED_WITHIN_S else None
-    if down_s - course.step_down_s <= _STOPPED_WITHIN_S and _is_handover(course):
-        return _listing(course, [Cause.LEADER_LEFT], [Symptom(SymptomKind.HANDOVER, leader), refused])
-    if not (removed or refused) or not _has_withdrawn(course, min(down_s, removed_s)):
+    has_stopped = down_s - course.step_down_s <= _STOPPED_WITHIN_S
+    if not (has_stopped or ((removed or refused) and _has_withdrawn(course, min(down_s, removed_s)))):
         return None
-    symptoms = [Symptom(SymptomKind.STEPPED_DOWN, leader), removed, refused]
-    if (removed and refused) or down_s - course.step_down_s <= LONG_SILENCE_S:
-        return _listing(course, [Cause.LEADER_LEFT], symptoms)
-    return _listing(course, [Cause.LEADER_LEFT, Cause.LEADER_CUT_OFF], symptoms)
+    if (leaving := sign_of_leaving(course)) is not None:
+        return _proven(Cause.LEADER_LEFT, leader, leaving, refused)
+    causes = [Cause.LEADER_LEFT, Cause.LEADER_ENDED] if refused else [Cause.LEADER_LEFT]
+    return usual_causes([Symptom(SymptomKind.STEPPED_DOWN, leader), refused, removed], [*causes, Cause.LEADER_CUT_OFF])
 
 
 def _has_withdrawn(course: Course, until_s: float) -> bool:
@@ -97,8 +106,8 @@ def _has_withdrawn(course: Course, until_s: float) -> bool:
     return course.step_down_s <= course.gave_up_s and not has_campaigned and course.rejoined_s >= until_s
 
 
-def _is_handover(course: Course) -> bool:
-    """Return whether another node led sooner than any election timeout allows, and no follower had given up."""
+def _may_be_handover(course: Course) -> bool:
+    """Return whether another node led at once, and no follower had given up."""
     if not course.habits.transfers or course.other_leader_s == inf or course.logged_timeout_s < inf:
         return False
     stopped_s = course.loss.writes_stopped_s
@@ -108,59 +117,53 @@ def _is_handover(course: Course) -> bool:
     return is_quick and course.gave_up_s >= min(course.lost_s, course.other_leader_s - SAME_MOMENT_S)
 
 
-def _of_handover(course: Course, strain: Strain) -> ElectionDiagnosis | None:
-    leader = course.leader
-    if _logged_reason(course) == StepDownReason.TRANSFER:
-        return _listing(course, [Cause.TRANSFER], [Symptom(SymptomKind.LOGGED_HANDOVER, leader)])
-    # A leader that hands over is the first to know. Without terms, only its successor's record in the store tells it.
-    patience_s = _UNAWARE_S if course.loss.term is None else _NEXT_POLL_S
-    if not _is_handover(course) or _unaware_s(course) >= patience_s or course.rejoined_s == inf:
+def _of_handover(course: Course) -> ElectionDiagnosis | None:
+    if _logged_reason(course) != StepDownReason.TRANSFER:
         return None
-    if _logged_reason(course) == StepDownReason.NO_QUORUM or strain.slow_disk() or _returning_with_term(course):
-        return None
-    # With short timeouts, or too few polls, a late heartbeat looks the same.
-    silence = _brief_silence(course)
-    had_no_leader = course.loss.term is not None and course.other_leader_s - course.step_down_s > _ONE_VOTE_S
-    may_be_busy = strain.possible_overload or ((silence or had_no_leader) and not strain.was_idle)
-    causes = [Cause.TRANSFER]
-    causes += [Cause.OVERLOAD] if may_be_busy else []
-    causes += [Cause.LEADER_SILENT] if silence else []
-    return _listing(course, causes, [Symptom(SymptomKind.HANDOVER, leader), *strain.possible_overload, silence])
-
-
-def _returning_with_term(course: Course) -> tuple[Symptom, ...]:
-    symptoms = returning_member(course)
-    return symptoms if len(symptoms) > 1 else ()
+    return _proven(Cause.TRANSFER, course.leader, Symptom(SymptomKind.LOGGED_HANDOVER, course.leader))
 
 
 def _of_returning_member(course: Course) -> ElectionDiagnosis | None:
-    symptoms = _returning_with_term(course)
-    if not symptoms or _unaware_s(course) >= _UNAWARE_S:
+    symptoms = returning_member(course)
+    if len(symptoms) < 2:
         return None
-    # After long trouble with the links, the terms are high too.
-    is_proven = symptoms[-1].value is not None or _logged_reason(course) == StepDownReason.HIGHER_TERM
-    if is_proven or course.successor_s - course.deposed_s <= 2 * course.evidence.longest_timeout_s:
-        return ElectionDiagnosis((Cause.RETURNING_MEMBER,), symptoms[0].node, symptoms)
-    return _listing(course, [Cause.RETURNING_MEMBER, Cause.LINKS], symptoms)
+    # A leader that steps down for this member while its followers still follow was not cut off from them.
+    step_down = course.logged_step_down
+    is_logged = step_down is not None and step_down.peer == symptoms[0].node and step_down.at_s < course.gave_up_s
+    if not is_logged and _unaware_s(course) >= _UNAWARE_S:
+        return None
+    if is_logged or symptoms[-1].value is not None:
+        return _proven(Cause.RETURNING_MEMBER, symptoms[0].node, *symptoms)
+    # After trouble with all links, the successor's term is high too.
+    seen = [Symptom(SymptomKind.STEPPED_DOWN, course.leader) if course.step_down_s < inf else None, symptoms[0]]
+    return usual_causes(seen, [Cause.RETURNING_MEMBER, Cause.LINKS])
 
 
 def _of_links(course: Course, strain: Strain) -> ElectionDiagnosis | None:
     if not (symptoms := broken_links(course)):
         return None
     causes = [Cause.LINKS]
-    slow = strain.slow_disk(of_leader=False)
-    causes += [Cause.SLOW_DISK] if slow else []
-    causes += [Cause.OVERLOAD] if strain.overload else []
     # Connections need a while to recover, but no longer than they were broken.
     if _unaware_s(course) > max(_UNAWARE_S, (course.other_leader_s - course.lost_s) / 2):
         causes.append(Cause.LEADER_CUT_OFF)
-    return _listing(course, causes, [*symptoms, slow, *strain.overload])
+    elif symptoms[-1].kind is SymptomKind.NO_REPLY and not strain.suggested_causes():
+        return _proven(Cause.LINKS, None, *symptoms)
+    return usual_causes(symptoms, [*causes, Cause.SLOW_DISK], strain)
 
 
 def _unaware_s(course: Course) -> float:
-    """Return for how long the old leader did not know of its successor, while its process ran."""
+    """Return for how long the old leader's process ran without knowing of a successor that was in office. Followers go
+    on naming a winner that has fallen at once, so only the winner's own claim counts, if there can be one."""
     ends_s = (stretch.start_s for stretch in course.changes(course.leader) if stretch.standing is Standing.DOWN)
-    return max(0.0, min((course.rejoined_s, course.until_s, *ends_s)) - course.other_leader_s)
+    until_s = min((course.rejoined_s, course.until_s, *ends_s))
+    if course.loss.term is None or course.has_unpolled_voters:
+        return max(0.0, until_s - course.other_leader_s)
+    return sum(
+        max(0.0, min(until_s, stretch.end_s) - max(course.other_leader_s, stretch.start_s))
+        for node in course.followers
+        for stretch in course.changes(node)
+        if stretch.standing in (Standing.LEADS, Standing.ELECTED)
+    )
 
 
 def _of_unaware_leader(course: Course, strain: Strain) -> ElectionDiagnosis | None:
@@ -171,18 +174,25 @@ def _of_unaware_leader(course: Course, strain: Strain) -> ElectionDiagnosis | No
     # Only a leader whose Raft loop runs can report that it has stepped down, and a hanging disk stops that loop.
     has_stepped_down = course.step_down_s < course.rejoined_s - SAME_MOMENT_S
     stepped_down = Symptom(SymptomKind.STEPPED_DOWN, course.leader) if has_stepped_down else None
-    slow = strain.slow_disk()
-    if slow is not None:
-        causes = [Cause.SLOW_DISK, Cause.LEADER_CUT_OFF] if has_stepped_down else [Cause.SLOW_DISK]
-    elif has_stepped_down or strain.usual_disk:
-        causes = [Cause.LEADER_CUT_OFF]
-    else:
-        causes = [Cause.LEADER_CUT_OFF, Cause.SLOW_DISK]
-    causes += [Cause.OVERLOAD] if strain.overload else []
-    causes += [Cause.LINKS] if slow is None and _may_all_links_have_failed(course, unaware_s) else []
-    causes += [Cause.LEADER_LEFT] if _may_be_leaving(course) else []
-    causes += [Cause.LEADER_SILENT] if _may_be_starved(course) else []
-    return _listing(course, causes, [slow, unaware, stepped_down, strain.usual_disk, *strain.overload])
+    if not has_stepped_down and (slow := _hanging_fsync(strain)) is not None:
+        return _proven(Cause.SLOW_DISK, course.leader, unaware, slow)
+    fitting = {
+        Cause.SLOW_DISK: strain.slow_disk() is not None or not (has_stepped_down or strain.usual_disk),
+        Cause.OVERLOAD: bool(strain.overload),
+        Cause.LINKS: _may_all_links_have_failed(course, unaware_s),
+        Cause.RETURNING_MEMBER: len(returning_member(course)) > 1,
+        Cause.LEADER_LEFT: _may_be_leaving(course),
+        Cause.LEADER_SILENT: _may_be_starved(course),
+    }
+    if others := [cause for cause, fits in fitting.items() if fits]:
+        return usual_causes([unaware, stepped_down], [Cause.LEADER_CUT_OFF, *others], strain)
+    return _proven(Cause.LEADER_CUT_OFF, course.leader, unaware, stepped_down, strain.usual_disk)
+
+
+def _hanging_fsync(strain: Strain, at_least_s: float = 0.0) -> Symptom | None:
+    """Return the leader's long fsync, if nothing else was measured. A long apply need not have waited for the disk."""
+    slow = strain.slow_disk(at_least_s=at_least_s)
+    return slow if slow is not None and slow.kind is SymptomKind.SLOW_FSYNC and not strain.overload else None
 
 
 def _may_all_links_have_failed(course: Course, unaware_s: float) -> bool:
@@ -202,11 +212,6 @@ def _may_be_leaving(course: Course) -> bool:
     return course.until_s - course.step_down_s < _DRAINED_WITHIN_S and _has_withdrawn(course, inf)
 
 
-def _brief_silence(course: Course) -> Symptom | None:
-    longest_s = max((stretch.seconds for stretch in course.silences), default=None)
-    return None if longest_s is None else Symptom(SymptomKind.SILENT, course.leader, round(longest_s, 3))
-
-
 def _may_be_starved(course: Course) -> bool:
     """Return whether the old leader missed polls before it stepped down, or most of them afterwards."""
     if course.silences:
@@ -219,34 +224,32 @@ def _may_be_starved(course: Course) -> bool:
     return silent_s > (until_s - since_s) / 2 and not course.habits.falls_silent_without_quorum
 
 
-def _of_late_heartbeats(course: Course, strain: Strain) -> ElectionDiagnosis:
-    slow = strain.slow_disk(of_leader=False)
-    silence = _brief_silence(course)
-    if slow is not None and slow.node == course.leader and not strain.overload:
-        # Confman's applies are slow under load too, and a disk that only holds them up stops no heartbeat.
-        may_be_busy = slow.kind is SymptomKind.SLOW_APPLY
-        return _listing(course, [Cause.SLOW_DISK, Cause.OVERLOAD] if may_be_busy else [Cause.SLOW_DISK], [slow])
-    if strain.overload and course.successor_s < inf:
-        return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
+def _of_lost_leadership(course: Course, strain: Strain) -> ElectionDiagnosis:
+    leader = course.leader
+    stepped_down = Symptom(SymptomKind.STEPPED_DOWN, leader) if course.step_down_s < inf else None
+    if not course.silences and (slow := _hanging_fsync(strain)) is not None:
+        return _proven(Cause.SLOW_DISK, leader, stepped_down, slow)
     returning = returning_member(course)
-    usual_disk = None if strain.has_other_slow_disk else strain.usual_disk
     may_have_resigned = (
         course.habits.may_resign and not _logged_reason(course) and course.step_down_s < course.gave_up_s
     )
-    allowed = {
-        Cause.LEADER_SILENT: silence is not None,
+    fitting = {
+        Cause.TRANSFER: may_have_resigned or _may_be_handover(course),
         Cause.RETURNING_MEMBER: bool(returning) or (course.has_unpolled_voters and not course.habits.always_pre_votes),
         Cause.LEADER_CUT_OFF: True,
         Cause.LINKS: True,
-        Cause.SLOW_DISK: usual_disk is None,
+        Cause.LEADER_SILENT: True,  # a pause can be shorter than the poll timeout
+        Cause.SLOW_DISK: strain.usual_disk is None,
         Cause.OVERLOAD: not strain.was_idle,
         Cause.NO_QUORUM: course.has_unpolled_voters or _was_any_follower_failing(course),
-        Cause.TRANSFER: may_have_resigned or _is_handover(course),
         Cause.LEADER_LEFT: _may_be_leaving(course),
     }
-    causes = [cause for cause, is_allowed in allowed.items() if is_allowed]
-    stepped_down = Symptom(SymptomKind.STEPPED_DOWN, course.leader) if course.step_down_s < inf else None
-    return _listing(course, causes, [stepped_down, silence, *returning, slow, usual_disk, *strain.possible_overload])
+    seen = [stepped_down, *returning[:1]]
+    if course.logged_timeout is not None:
+        seen.append(Symptom(SymptomKind.LOGGED_TIMEOUT, course.logged_timeout.node))
+    if silent_s := max((stretch.seconds for stretch in course.silences), default=0.0):
+        seen.append(Symptom(SymptomKind.SILENT, leader, round(silent_s, 3)))
+    return usual_causes(seen, (cause for cause, fits in fitting.items() if fits), strain)
 
 
 def _was_any_follower_failing(course: Course) -> bool:
@@ -258,16 +261,15 @@ def _was_any_follower_failing(course: Course) -> bool:
 
 def of_downtime_under_leader(course: Course) -> ElectionDiagnosis:
     strain = Strain(course)
-    kept_leading = Symptom(SymptomKind.KEPT_LEADING, course.leader)
-    slow = strain.slow_disk(of_leader=False, at_least_s=course.loss.end_s / 2)
-    if strain.overload and (course.loss.did_writes_wait or slow):
-        return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
-    if slow is not None:
-        return ElectionDiagnosis((Cause.SLOW_DISK,), slow.node, (slow, kept_leading))
+    half_s = course.loss.end_s / 2
+    kept_leading = Symptom(SymptomKind.KEPT_LEADING, course.leader, course.loss.end_s)
+    if (defragmentation := strain.defragmentation(half_s)) is not None:
+        return _proven(Cause.DEFRAGMENTATION, course.leader, kept_leading, defragmentation)
+    if (slow := _hanging_fsync(strain, half_s)) is not None:
+        return _proven(Cause.SLOW_DISK, course.leader, kept_leading, slow)
+    if strain.slow_disk(of_leader=False, at_least_s=half_s) is not None:
+        return usual_causes([kept_leading], [], strain)
     if not course.loss.did_writes_wait:
-        return ElectionDiagnosis((Cause.UNKNOWN,), None, (Symptom(SymptomKind.NOT_OF_RAFT),))
-    usual_disk = None if strain.has_other_slow_disk else strain.usual_disk
-    causes = [] if usual_disk else [Cause.SLOW_DISK]
-    causes += [Cause.OVERLOAD, Cause.LINKS]
-    causes += [Cause.NO_QUORUM] if course.has_unpolled_voters else []
-    return _listing(course, causes, [kept_leading, usual_disk, *strain.possible_overload])
+        return ElectionDiagnosis((Cause.UNKNOWN,), None, (kept_leading, Symptom(SymptomKind.NOT_OF_RAFT)))
+    causes = [Cause.SLOW_DISK, Cause.OVERLOAD, Cause.LINKS]
+    return usual_causes([kept_leading], [*causes, Cause.NO_QUORUM] if course.has_unpolled_voters else causes, strain)

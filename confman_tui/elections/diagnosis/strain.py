@@ -1,4 +1,4 @@
-"""Finds the symptoms of a slow disk and of overload in the readings.
+"""Finds the symptoms of a slow disk, a defragmentation and overload in the readings and logs.
 
 A reading counts only if it is far from usual, is long enough to have had the effect, and began before the leader was
 lost: an election itself makes the nodes busy. A reading that is absent rules nothing out.
@@ -8,8 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import cached_property
+from math import inf
 
 from confman_tui.core.silence import LONG_SILENCE_S
+from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
 from confman_tui.elections.diagnosis.course import SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind
@@ -49,29 +51,44 @@ class Strain:
         earliest_end_s = 0.0 if self._course.loss.is_downtime else min(0.0, self._onset_s) - LONG_SILENCE_S
         return reading.since_s - reading.at_most < self._lost_s and reading.until_s > earliest_end_s
 
+    def suggested_causes(self) -> dict[Cause, tuple[Symptom, ...]]:
+        """Return the causes for which something was measured at the right time, with those measurements."""
+        found = {
+            Cause.DEFRAGMENTATION: tuple(filter(None, [self.defragmentation()])),
+            Cause.SLOW_DISK: tuple(filter(None, [self.slow_disk(of_leader=False)])),
+            Cause.OVERLOAD: self.overload,
+        }
+        return {cause: symptoms for cause, symptoms in found.items() if symptoms}
+
     # -- the disk
 
     @cached_property
-    def _slow_disk_readings(self) -> list[Reading]:
-        """The slow operations that may have been the cause: the leader's first, and of each node the slowest first."""
+    def _logged_fsyncs(self) -> list[Reading]:
         logged = (
             Reading(Quantity.FSYNC, event.node, event.at_s, event.at_s, event.seconds, event.seconds)
             for event in self._course.logged(None, ElectionEventKind.SLOW_FSYNC)
             if event.node and event.seconds
         )
+        return list(filter(self._may_have_caused, logged))
+
+    @cached_property
+    def _slow_disk_readings(self) -> list[Reading]:
+        """The slow operations that may have been the cause: the leader's first, and of each node the slowest first."""
         # A state machine that is slow on most nodes has too much to do.
         quantities = (Quantity.FSYNC,) if self._slow_applies_everywhere else self._of_disk
         slow = [
             reading
-            for reading in (*self._readings(None, *quantities), *logged)
+            for reading in (*self._readings(None, *quantities), *self._logged_fsyncs)
             if reading.value >= SLOW_S and self._may_have_caused(reading)
         ]
         return sorted(slow, key=lambda reading: (reading.node != self._leader, -reading.value))
 
     def slow_disk(self, *, of_leader: bool = True, at_least_s: float = 0.0) -> Symptom | None:
-        """Return the slowest disk operation that can have outlasted both an election timeout and ``at_least_s``."""
+        """Return the slowest disk operation that can have outlasted an election timeout, and also ``at_least_s``,
+        by itself or with the others that its node logged."""
         for reading in self._slow_disk_readings:
-            is_long = reading.value >= _HARMFUL_S and reading.at_most >= at_least_s
+            logged_s = sum(fsync.value for fsync in self._logged_fsyncs if fsync.node == reading.node)
+            is_long = reading.value >= _HARMFUL_S and max(reading.at_most, logged_s) >= at_least_s
             if is_long and (reading.node == self._leader or not of_leader):
                 return Symptom(_SYMPTOM_KINDS[reading.quantity], reading.node, reading.value, self._usual(reading))
         return None
@@ -104,9 +121,14 @@ class Strain:
         term = self._course.loss.term
         return rejoined is not None and term is not None and (rejoined.term or 0) > term
 
-    @property
-    def has_other_slow_disk(self) -> bool:
-        return any(reading.node != self._leader for reading in self._slow_disk_readings)
+    def defragmentation(self, at_least_s: float = LONG_SILENCE_S) -> Symptom | None:
+        """Return the leader's defragmentation that was under way as the trouble began, and for this long after that."""
+        for begun_s, ended_s in self._logged_periods(ElectionEventKind.DEFRAGMENTATION):
+            lasted_s = min(ended_s, self._course.until_s) - max(begun_s, self._onset_s)
+            if begun_s < self._onset_s + SAME_MOMENT_S and lasted_s >= at_least_s:
+                seconds = round(ended_s - begun_s, 3) if ended_s < inf else None
+                return Symptom(SymptomKind.DEFRAGMENTED, self._leader, seconds)
+        return None
 
     # -- the process
 
@@ -127,31 +149,15 @@ class Strain:
 
     @cached_property
     def overload(self) -> tuple[Symptom, ...]:
-        """The symptoms that show overload before the leader was lost."""
-        busy = self._unusual(Quantity.CPU, _BUSY_CORES, SymptomKind.BUSY_CPU, ended_by_s=self._onset_s)
-        return tuple(filter(None, (self._long_snapshot(), self._slow_applies_everywhere, busy)))
+        """The symptoms that suggest overload before the leader was lost. A bug or a slow disk can give them too."""
+        return tuple(filter(None, (self._long_snapshot(), self._slow_applies_everywhere, self._busy_cpu())))
 
-    @cached_property
-    def possible_overload(self) -> tuple[Symptom, ...]:
-        """`overload`, or else the symptoms that other causes give too, or that can't be dated before the loss."""
-        weak = (
-            self._unusual(Quantity.CPU, _BUSY_CORES, SymptomKind.BUSY_CPU),
-            self._unusual(Quantity.HEARTBEAT, SLOW_S, SymptomKind.SLOW_HEARTBEAT, ended_by_s=self._lost_s),
-            None if self._course.habits.step_down_silence_s else self._unusual(Quantity.POLL, 0, SymptomKind.SLOW_POLL),
-        )
-        return self.overload or tuple(filter(None, weak))
-
-    def _unusual(
-        self, quantity: Quantity, floor: float, kind: SymptomKind, ended_by_s: float | None = None
-    ) -> Symptom | None:
-        """Return the leader's highest reading just before the loss, if it is far above both the floor and the usual."""
-        for reading in sorted(self._readings(self._leader, quantity), key=lambda reading: -reading.value):
-            is_in_time = reading.since_s < self._lost_s if ended_by_s is None else reading.until_s <= ended_by_s
-            is_recent = reading.until_s > self._onset_s - LONG_SILENCE_S - SAME_MOMENT_S
-            # Only slow polls are stored, so they have no usual value unless many are slow.
-            usual = reading.usual if reading.usual is not None or quantity is not Quantity.POLL else 0.0
-            if is_in_time and is_recent and usual is not None and reading.value >= max(floor, _FAR_FROM_USUAL * usual):
-                return Symptom(kind, self._leader, reading.value, reading.usual)
+    def _busy_cpu(self) -> Symptom | None:
+        """Return the leader's highest CPU use just before the loss, if it is high and far above the usual."""
+        for cpu in sorted(self._readings(self._leader, Quantity.CPU), key=lambda reading: -reading.value):
+            is_in_time = self._onset_s - LONG_SILENCE_S - SAME_MOMENT_S < cpu.until_s <= self._onset_s
+            if is_in_time and cpu.usual is not None and cpu.value >= max(_BUSY_CORES, _FAR_FROM_USUAL * cpu.usual):
+                return Symptom(SymptomKind.BUSY_CPU, self._leader, cpu.value, cpu.usual)
         return None
 
     @cached_property
@@ -172,18 +178,20 @@ class Strain:
         return Symptom(SymptomKind.SLOW_APPLIES_EVERYWHERE, value=min(slowest_by_node.values()))
 
     def _long_snapshot(self) -> Symptom | None:
-        for begun_s, ended_s in self._snapshots():
+        for begun_s, ended_s in self._logged_periods(ElectionEventKind.SNAPSHOT):
             is_in_time = begun_s < self._onset_s + SAME_MOMENT_S or begun_s < self._lost_s - LONG_SILENCE_S
-            if ended_s - begun_s >= LONG_SILENCE_S and is_in_time and ended_s > -LONG_SILENCE_S:
+            if ended_s - begun_s >= LONG_SILENCE_S and is_in_time and -LONG_SILENCE_S < ended_s < inf:
                 return Symptom(SymptomKind.LONG_SNAPSHOT, self._leader, round(ended_s - begun_s, 3))
         return None
 
-    def _snapshots(self) -> Iterator[tuple[float, float]]:
-        """Yield when each of the leader's snapshots began and ended. One that a silence interrupts was not slow."""
+    def _logged_periods(self, kind: ElectionEventKind) -> Iterator[tuple[float, float]]:
+        """Yield when each of the leader's snapshots or defragmentations began and ended, which a new start does too."""
         begun_s = None
-        for event in self._course.logged(self._leader, ElectionEventKind.SNAPSHOT):
+        for event in self._course.logged(self._leader, kind, ElectionEventKind.BACK):
             if event.reason == SNAPSHOT_BEGUN:
                 begun_s = event.at_s
             elif begun_s is not None:
                 yield begun_s, event.at_s
                 begun_s = None
+        if begun_s is not None:
+            yield begun_s, inf

@@ -18,8 +18,9 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 from confman_tui.elections.events import ElectionEvent
-from confman_tui.elections.evidence.readings import SLOW_POLL_S, ReadingLog
+from confman_tui.elections.evidence.readings import ReadingLog
 from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S, Loss, PolledChange, RecordedEvidence, Standing
+from confman_tui.elections.evidence.unusual_lines import UnusualLineLog
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 LOOK_BACK_S = 30.0
@@ -60,6 +61,7 @@ class EvidenceLog:
 
     def __init__(self, system: str, longest_timeout_s: float) -> None:
         self.readings = ReadingLog()
+        self.unusual_lines = UnusualLineLog()
         self.observed_until = 0.0
         self._system = system
         self._longest_timeout_s = longest_timeout_s
@@ -95,8 +97,6 @@ class EvidenceLog:
     def _add_poll(self, view: NodeView, now: float) -> None:
         changes = self._changes[view.node]
         change = replace(_change_of(view, now), is_member=view.node in self._members)
-        if view.is_evidence and view.last_answer is not None and (view.latency_s or 0.0) >= SLOW_POLL_S:
-            self.readings.add_slow_poll(view.node, view.last_answer, view.latency_s or 0.0)
         if not changes:
             changes.append(change)
         elif replace(change, at_s=changes[-1].at_s) != changes[-1]:
@@ -106,6 +106,8 @@ class EvidenceLog:
     def add_metrics(self, node: str, span: NodeActivity) -> None:
         self.observed_until = max(self.observed_until, span.until)
         self.readings.add_metrics(node, span)
+        if (changes := self._changes.get(node)) and changes[-1].standing is Standing.SILENT:
+            self.readings.add_scrape_in_silence(node, span.until)
 
     def add_unobserved(self, interval: Unobserved) -> None:
         # the polls themselves show that no node responded
@@ -121,6 +123,7 @@ class EvidenceLog:
         """Keep only what a loss from ``origin`` on can need."""
         since = origin - LOOK_BACK_S
         self.readings.forget_before(since)
+        self.unusual_lines.forget_before(origin)
         del self._voters[: _index_at(self._voters, since)]
         del self._disturbed[: _index_at(self._disturbed, since)]
         for changes in self._changes.values():
@@ -159,6 +162,7 @@ class EvidenceLog:
             readings=tuple(self.readings.around(loss, origin - look_back_s, until)),
             unobserved=tuple((round(gap.start - origin, 3), round((gap.end or until) - origin, 3)) for gap in gaps),
             disturbed=tuple(sorted(self._disturbed[_index_at(self._disturbed, origin + SAME_ONSET_S)][1])),
+            unusual_lines=self.unusual_lines.around(loss),
         )
 
     def _polls_around(self, origin: float, until: float) -> Iterator[PolledChange]:

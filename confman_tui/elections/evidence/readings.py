@@ -14,8 +14,6 @@ from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.elections.evidence.recorded import Loss, Quantity, Reading
 
 USUAL_PERIOD_S = 60.0
-SLOW_POLL_S = 0.1
-"""Faster polls are not stored."""
 _SLOW_ON_OTHERS_S = 0.25
 """Of other nodes than the leader, evidence has only the fsyncs and applies that took at least this long."""
 _MIN_USUAL_READINGS = 2
@@ -53,10 +51,8 @@ class ReadingLog:
         if deleted := span.deleted_bytes:
             self._stored[node, Quantity.COMPACTION].append(_Stored(span.since, span.until, deleted, deleted))
 
-    def add_slow_poll(self, node: str, sent: float, seconds: float) -> None:
-        stored = self._stored[node, Quantity.POLL]
-        if not stored or stored[-1].since < sent:
-            stored.append(_Stored(sent, sent + seconds, seconds, seconds))
+    def add_scrape_in_silence(self, node: str, at: float) -> None:
+        self._stored[node, Quantity.SCRAPE_IN_SILENCE].append(_Stored(at, at, 0.0, 0.0))
 
     def end_usual_values(self, at: float) -> None:
         """Record that the nodes are new from this time on, so that earlier readings are not usual for them."""
@@ -72,7 +68,7 @@ class ReadingLog:
         for (node, quantity), stored in self._stored.items():
             first = _first_ending_after(stored, since)
             within = list(takewhile(lambda reading: reading.until <= until, islice(stored, first, None)))
-            if node != loss.leader:
+            if node != loss.leader and quantity is not Quantity.SCRAPE_IN_SILENCE:
                 is_of_disk = quantity in (Quantity.FSYNC, Quantity.APPLY)
                 within = [reading for reading in within if is_of_disk and reading.value >= _SLOW_ON_OTHERS_S]
             del within[_MAX_IN_EVIDENCE // 2 : -_MAX_IN_EVIDENCE // 2]

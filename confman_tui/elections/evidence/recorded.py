@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.elections.events import ElectionEvent
+from confman_tui.elections.events import ElectionEvent, UnusualLine
 
 EVIDENCE_DEADLINE_S = 30.0
 """Evidence counts until this long after an election's last step: an fsync is measured only when it ends."""
@@ -68,8 +68,11 @@ class Quantity(StrEnum):
     APPLY = "apply"
     HEARTBEAT = "heartbeat"
     POLL = "poll"
+    """Only in the evidence that 0.9.0 saved."""
     COMPACTION = "compaction"
     """In bytes."""
+    SCRAPE_IN_SILENCE = "scrape_in_silence"
+    """The node served its metrics while its polls timed out. It has no value."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,3 +110,5 @@ class RecordedEvidence:
     """The periods in which this program did not poll, or its polls were throttled or denied."""
     disturbed: tuple[str, ...] = ()
     """The nodes on which a fault of ours was in effect."""
+    unusual_lines: tuple[UnusualLine, ...] = ()
+    """Their times are in epoch seconds."""

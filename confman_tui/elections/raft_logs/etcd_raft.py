@@ -40,9 +40,14 @@ _SHUTDOWN = re.compile(
     r"received signal; shutting down$|received \w+ signal, shutting down\.\.\.$|the member has been permanently removed"
 )
 _SLOW_FSYNC = re.compile(r'(?:slow fdatasync: took="|sync duration of )(?:(\d{1,4})m)?(\d{1,2}(?:\.\d+)?)s')
+_DEFRAGMENTATION = re.compile(
+    r"(?:etcdserver/api/v3rpc: )?(?:(?P<begun>starting(?: to)?)|finished|failed to) "
+    r"defragment(?:$|(?:ing)? the storage backend)"
+)
 _OLD_TIMEOUT_SETTING = re.compile(r"election = (\d{1,5})ms")
 _TIMEOUT_SETTING = re.compile(r'starting an etcd server:.* election-timeout="(\d{1,3}(?:\.\d{1,3})?)(m?s)"')
 _SERVER_LOGGERS = ("", "etcdserver", "wal")
+_SERVER_PACKAGES = ("etcdserver", "osutil", "wal", "v3rpc")
 _OLD_OSUTIL = "pkg/osutil: "
 """A logger of etcd 3.4, whose slash makes it a part of the message."""
 _GROUP_FIELD = re.compile(r"(?i) [\w.-]*(?:shard|group|range|region|partition|tablet)[\w.-]*=")
@@ -67,6 +72,7 @@ class EtcdParser(LogParser):
         "permanently removed",
         "slow fdatasync",
         "sync duration",
+        " defragment",
         "election = ",
         "starting an etcd server",
     )
@@ -172,7 +178,7 @@ def _election_timeout_ms(line: GoLine) -> int | None:
 
 def _event_of_server(line: GoLine, text: str) -> ParsedEvent | None:
     """Parse what etcd itself logs, around its Raft library. Each such line names the package that wrote it."""
-    if line.logger not in _SERVER_LOGGERS or not any(package in text for package in ("etcdserver", "osutil", "wal")):
+    if line.logger not in _SERVER_LOGGERS or not any(package in text for package in _SERVER_PACKAGES):
         return None
     if _SNAPSHOT_BEGUN.match(line.message):
         return ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
@@ -180,6 +186,8 @@ def _event_of_server(line: GoLine, text: str) -> ParsedEvent | None:
         return ParsedEvent(Kind.SNAPSHOT)
     if _SHUTDOWN.match(line.message.removeprefix(_OLD_OSUTIL)):
         return ParsedEvent(Kind.SHUTDOWN)
+    if found := _DEFRAGMENTATION.match(line.message):
+        return ParsedEvent(Kind.DEFRAGMENTATION, reason=SNAPSHOT_BEGUN if found["begun"] else "")
     if found := _SLOW_FSYNC.match(line.message_with_fields):
         return ParsedEvent(Kind.SLOW_FSYNC, seconds=round(60 * int(found[1] or 0) + float(found[2]), 3))
     return None

@@ -11,6 +11,7 @@ MAX_DECISIVE_EVENTS_PER_S = 20
 _ROUTINE_KINDS = (
     ElectionEventKind.NO_REPLY,
     ElectionEventKind.SNAPSHOT,
+    ElectionEventKind.DISK_ERROR,
     ElectionEventKind.PRE_VOTE,
     ElectionEventKind.TIMEOUT,
 )

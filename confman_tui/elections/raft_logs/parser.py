@@ -36,7 +36,7 @@ class LogParser(ABC):
     """Parses the log of one node. A pattern must match from the beginning of a line: further on, a server may quote
     a key or a value that looks like a message."""
 
-    library: ClassVar[RaftLibrary]
+    library: ClassVar[RaftLibrary | None]
     keywords: ClassVar[tuple[str, ...]]
     """Each line that the parser needs has one of these. They find such lines in a log that is too long to parse."""
 

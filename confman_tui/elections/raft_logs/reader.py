@@ -9,12 +9,13 @@ from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine
 from confman_tui.core.text.log_lines import time_of
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent
 from confman_tui.elections.raft_logs.demo import DemoParser
+from confman_tui.elections.raft_logs.disk_errors import DiskErrorParser
 from confman_tui.elections.raft_logs.dotnext import DotNextParser
 from confman_tui.elections.raft_logs.etcd_raft import EtcdParser
 from confman_tui.elections.raft_logs.hashicorp_raft import HashiCorpParser
 from confman_tui.elections.raft_logs.parser import LogParser, ParsedEvent
 
-PARSERS: tuple[type[LogParser], ...] = (EtcdParser, HashiCorpParser, DotNextParser, DemoParser)
+PARSERS: tuple[type[LogParser], ...] = (EtcdParser, HashiCorpParser, DotNextParser, DemoParser, DiskErrorParser)
 KEYWORDS = tuple(keyword for parser in PARSERS for keyword in parser.keywords)
 MAX_EVENT_LINE_CHARS = 300
 _NEED_ANOTHER_NODE = (ElectionEventKind.VOTE, ElectionEventKind.REJECTION, ElectionEventKind.FOLLOW)

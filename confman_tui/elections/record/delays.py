@@ -138,7 +138,7 @@ class _DelayFinder:
     # -- until the first campaign
 
     def _before_first_campaign(self, silent: _SilentWaits) -> Iterator[ElectionDelay]:
-        if self._election.transfer:
+        if self._election.may_be_transfer:
             return
         if not (self._campaigns and self._was_leader_silent()):
             yield from self._detection()
@@ -171,7 +171,7 @@ class _DelayFinder:
     def _detection(self) -> Iterator[ElectionDelay]:
         election = self._election
         detection = first_detection(election)
-        if detection is None or detection not in self._events or election.transfer:
+        if detection is None or detection not in self._events or election.may_be_transfer:
             return
         has_exited = any(event.node == election.old_leader for event in self._of_kind(ElectionEventKind.DOWN))
         if has_exited and self._was_leader_silent():  # no pre-vote waits for a node that refuses connections

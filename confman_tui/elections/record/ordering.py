@@ -21,6 +21,8 @@ from confman_tui.elections.record.absences import without_steps_in_absences
 
 _STEPS = (
     ElectionEventKind.FAULT,
+    ElectionEventKind.DISK_ERROR,
+    ElectionEventKind.DEFRAGMENTATION,
     ElectionEventKind.SHUTDOWN,
     ElectionEventKind.DOWN,
     ElectionEventKind.UNRESPONSIVE,

@@ -26,6 +26,7 @@ from confman_tui.elections.events import (
     EventSource,
     FaultInEffect,
     LoggedEvent,
+    NewMessage,
     RaftLibrary,
 )
 from confman_tui.elections.evidence.log import LOOK_BACK_S, EvidenceLog
@@ -128,11 +129,15 @@ class ElectionSources:
 
     def add_logged(self, logged_events: Iterable[LoggedEvent]) -> None:
         for logged in logged_events:
-            self._library = logged.library
+            self._library = logged.library or self._library
             self.silent_logs.add_event(logged)
             if logged.kind is ElectionEventKind.BACK:
                 self._logged_timeouts_ms[logged.node] = logged.election_timeout_ms
             self._store([_event_of(logged)])
+
+    def add_new_messages(self, messages: Sequence[NewMessage]) -> None:
+        self._evidence.unusual_lines.add(messages)
+        self.revision += len(messages)
 
     def set_log_sources(self, sources: Sequence[LogSource], at: float) -> None:
         self.silent_logs.set_sources(sources, at)

@@ -16,9 +16,8 @@ from confman_tui.elections.text.explanation import election_advice_text
 from confman_tui.settings.faults.kinds import FaultKind, format_fault
 
 _ADVICE_ON_DELAY = {
-    DelayKind.TIMEOUT: "try a shorter election timeout, if a busy leader can still keep it",
     DelayKind.SPLIT_VOTE: "if split votes are frequent, try a wider range of election timeouts",
-    DelayKind.NO_WINNER: "a lost term costs an election timeout: try a shorter one, or look for rejections",
+    DelayKind.NO_WINNER: "if terms are often lost, look for rejections",
     DelayKind.OLDER_LOG: "find out why the rejected candidate's log was behind",
     DelayKind.SILENT_NODE: "try a shorter RPC timeout",
     DelayKind.SLOW_LEADER: "read the winner's log for what it did before it served",
@@ -60,7 +59,7 @@ def _faults_text(election: Election, name_of: NodeNames) -> str:
 
 def _timeout_text(election: Election) -> str:
     timeout_ms = election.context.election_timeout_ms
-    if timeout_ms is None or election.transfer:
+    if timeout_ms is None or election.may_be_transfer:
         return ""
     return f"The election timeout is set to {timeout_ms[0]}–{timeout_ms[1]} ms."
 
@@ -70,7 +69,7 @@ def _winner_text(election: Election, name_of: NodeNames) -> str:
     if win is None or election.new_leader is None or election.stalled or election.is_restart:
         return ""
     events = election.events[: election.events.index(win)]
-    if election.transfer or any(event.reason == StepDownReason.TRANSFER and event.peer == win.node for event in events):
+    if any(event.reason == StepDownReason.TRANSFER and event.peer == win.node for event in events):
         reasons = [f"{name_of(election.old_leader)} handed over to it"]
     else:
         reasons = [_candidacy_text(election, win, events, name_of)]
@@ -112,7 +111,7 @@ def _old_leader_text(election: Election, name_of: NodeNames) -> str:
     """Say for how long a leader that kept running took itself for the leader, unless it gave up at once."""
     own = [event for event in election.events if event.node == election.old_leader]
     elected_s = times_of(election).elected_s
-    if elected_s is None or election.new_leader is None or election.transfer or any(map(halts_node, own)):
+    if elected_s is None or election.new_leader is None or election.may_be_transfer or any(map(halts_node, own)):
         return ""
     name = name_of(election.old_leader)
     step_down = next((event for event in own if event.kind is ElectionEventKind.STEP_DOWN), None)

@@ -27,7 +27,7 @@ def explanation_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     start = _start_text(election, name_of)
     if not start:
         return ""
-    if election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election)):
+    if is_only_stall(election):
         sentences = [start, f"{name_of(election.old_leader)} stayed the leader, so there was no election"]
     else:
         times = times_of(election)
@@ -46,6 +46,11 @@ def downtime_start_text(election: Election) -> str:
     return f"Write downtime began about {abs(start_s):.2f} s {when} {origin_text(election)}"
 
 
+def is_only_stall(election: Election) -> bool:
+    """Return whether there was no election. Without terms, a leader that stepped down has won one."""
+    return election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election))
+
+
 def _has_stepped_down(election: Election) -> bool:
     return any(event.kind is ElectionEventKind.STEP_DOWN for event in election.events)
 
@@ -60,7 +65,7 @@ def _start_text(election: Election, name_of: NodeNames) -> str:
 
 
 def election_advice_text(election: Election) -> str:
-    """Return what to do about the cause, or what would tell its alternatives apart; empty if there is nothing."""
+    """Return what to do about the cause, or where to look for it; empty if there is nothing."""
     if election.diagnosis is None or election.is_restart:
         return ""
     has_logs = election.context.library is not None
@@ -74,8 +79,10 @@ def _fault_text(election: Election, fault: Fault, name_of: NodeNames) -> str:
     if fault.power_cut or len(hit) >= election.context.voters > 1:
         return f"All nodes were {done}"
     text = f"{name_of(fault.node)} was {done}"
-    if election.transfer:
+    if election.has_logged_handover and fault.node == election.old_leader:
         return f"{text}, and handed over its leadership"
+    if election.may_be_transfer:
+        return f"{text}, and had a successor at once"
     if fault.node != election.old_leader and fault.kind.removes_node and election.cause is ElectionCause.INJECTED:
         return f"{text}, which left {name_of(election.old_leader)} without a quorum"
     return text

@@ -1,40 +1,41 @@
-"""Words a diagnosis: what happened, the evidence for it, and what to do or what would tell alternatives apart."""
+"""Words a diagnosis: what happened, the evidence for it, and what to do."""
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import name_list
+from confman_tui.core.text.numbers import name_list, time_of_day
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
+from confman_tui.elections.events import UnusualLine
 from confman_tui.elections.text.of_symptoms import symptom_text
 
-_ALTERNATIVES = {
-    Cause.FAULT: "our fault had that effect",
-    Cause.LEADER_ENDED: "its process ended",
-    Cause.LEADER_LEFT: "it was shut down or removed",
-    Cause.LEADER_SILENT: "it was frozen or starved",
-    Cause.LEADER_CUT_OFF: "its links were cut",
-    Cause.SLOW_DISK: "a disk hung",
-    Cause.LINKS: "all links were slow or cut",
-    Cause.RETURNING_MEMBER: "a member came back with a higher term",
-    Cause.TRANSFER: "it was asked to hand over",
-    Cause.NO_QUORUM: "too many voters were away",
-    Cause.OVERLOAD: "it was overloaded",
+_USUAL_CAUSES = {
+    Cause.FAULT: "our fault",
+    Cause.LEADER_ENDED: "a crash or kill",
+    Cause.LEADER_LEFT: "an orderly stop",
+    Cause.LEADER_SILENT: "a pause or too little CPU",
+    Cause.LEADER_CUT_OFF: "bad links",
+    Cause.LINKS: "bad links",
+    Cause.SLOW_DISK: "a slow disk",
+    Cause.DISK_ERROR: "the failing disk",
+    Cause.DEFRAGMENTATION: "the defragmentation",
+    Cause.RETURNING_MEMBER: "a member that returns with a higher term",
+    Cause.TRANSFER: "a handover",
+    Cause.NO_QUORUM: "too few voters",
+    Cause.OVERLOAD: "overload",
 }
 _SENTENCES = {
     Cause.FAULT: "{node} had a fault of ours",
     Cause.LEADER_ENDED: "{leader} went down",
     Cause.LEADER_SILENT: "{leader} became unresponsive",
     Cause.LEADER_CUT_OFF: "{leader} responded, but was cut off from the others",
-    Cause.LINKS: "The members responded, but could not elect a leader: their links were slow or cut",
+    Cause.LINKS: "The members responded to us, but not to each other",
     Cause.RETURNING_MEMBER: "{node} came back and deposed {leader} with a higher term",
     Cause.TRANSFER: "{leader} handed over its leadership",
     Cause.RESTART: "All nodes were restarted",
 }
 _WAYS_OF_LEAVING = {
-    SymptomKind.LOGGED_SHUTDOWN: "was told to stop",
+    SymptomKind.LOGGED_SHUTDOWN: "logged its shutdown",
     SymptomKind.SEALED: "was sealed",
     SymptomKind.REMOVED: "left the cluster",
     SymptomKind.HANDOVER: "handed over its leadership, and stopped",
@@ -42,78 +43,104 @@ _WAYS_OF_LEAVING = {
 }
 _ADVICE = {
     Cause.LEADER_ENDED: "find out why its process ended: see the end of its log, and the kernel's",
-    Cause.LEADER_SILENT: "check whether it was paused or starved of CPU, or its host was gone",
-    Cause.LEADER_CUT_OFF: "check the network and the firewall between it and the other members",
+    Cause.LEADER_SILENT: "read its log; usual causes are a pause, too little CPU or a lost host, but there are others",
+    Cause.LEADER_CUT_OFF: "read its log; usual causes are the network or a firewall, but there are others",
     Cause.SLOW_DISK: "give it a faster disk",
+    Cause.DISK_ERROR: "check that disk's free space and health",
+    Cause.DEFRAGMENTATION: "move the leadership away before you defragment a member",
     Cause.LINKS: "check the network between the members; if it is only slow, raise the election timeout",
     Cause.RETURNING_MEMBER: "turn on pre-votes, or use a version that has them",
     Cause.NO_QUORUM: "keep a majority of the voters up",
     Cause.OVERLOAD: "lower the load, or give the nodes more CPU",
 }
-_WITNESSES = {
-    Cause.SLOW_DISK: "its fsync times",
-    Cause.LEADER_SILENT: "its CPU use",
-    Cause.OVERLOAD: "its CPU use",
-    Cause.LEADER_CUT_OFF: "the latency between the members",
-    Cause.LINKS: "the latency between the members",
-    Cause.NO_QUORUM: "the state of the other voters",
-}
-"""What would show each cause, or rule it out."""
-_MAX_WITNESSES = 2
-_DISK = (SymptomKind.SLOW_FSYNC, SymptomKind.SLOW_APPLY)
-_OF_OVERLOAD = (SymptomKind.LONG_SNAPSHOT, SymptomKind.SLOW_APPLIES_EVERYWHERE, SymptomKind.BUSY_CPU)
+_MEASURED = (
+    SymptomKind.FAILED_WRITE,
+    SymptomKind.DISK_FULL,
+    SymptomKind.DEFRAGMENTED,
+    SymptomKind.SLOW_FSYNC,
+    SymptomKind.SLOW_APPLY,
+    SymptomKind.LONG_SNAPSHOT,
+    SymptomKind.SLOW_APPLIES_EVERYWHERE,
+    SymptomKind.BUSY_CPU,
+)
+_SIGNS_OF_LIFE = (SymptomKind.SERVED_METRICS, SymptomKind.RAN_WHILE_SILENT)
+_MAX_FURTHER_SYMPTOMS = 2
+_LINES_BY_LEVEL = {"fatal": "a fatal error", "error": "an error", "warning": "a warning"}
 
 
 def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames, *, was_replaced: bool = True) -> str:
-    """Return a sentence without its full stop. ``was_replaced`` is False for a stall, or downtime under one leader."""
+    """Return what was seen, and then its cause or its usual causes, without the last full stop. ``was_replaced`` is
+    False for a stall, or downtime under one leader."""
     leader = name_of(diagnosis.leader) if diagnosis.leader else "The leader"
+    seen = _seen_text(diagnosis, leader, name_of, was_replaced=was_replaced)
     if diagnosis.is_unknown:
+        if diagnosis.symptom(SymptomKind.SILENT, SymptomKind.KEPT_LEADING):
+            return f"{seen}. The cause is not known"
         what = f"It is not known why {name_of(diagnosis.leader)} was lost" if was_replaced else "The cause is not known"
         return ": ".join((what, *(symptom_text(symptom, name_of) for symptom in diagnosis.evidence[:1])))
     match diagnosis.only_cause:
         case None:
-            return f"{leader} {_observed_text(diagnosis, was_replaced)}: {_alternatives_text(diagnosis, name_of)}"
+            further = _symptom_texts(diagnosis, name_of, *_SIGNS_OF_LIFE, SymptomKind.AWAY, *_MEASURED)
+            return f"{'; '.join((seen, *further))}. Usual causes: {_usual_causes_text(diagnosis)}"
         case Cause.LEADER_LEFT:
             way = diagnosis.symptom(*_WAYS_OF_LEAVING)
             return f"{leader} {_WAYS_OF_LEAVING[way.kind] if way else 'stepped down and stopped'}"
-        case Cause.SLOW_DISK if (slow := diagnosis.symptom(*_DISK)) is not None:
-            what = f"{leader} was replaced while its disk hung" if was_replaced else "Writes waited for a disk"
-            return f"{what}: {symptom_text(slow, name_of)}"
-        case Cause.OVERLOAD if (strain := diagnosis.symptom(*_OF_OVERLOAD)) is not None:
-            return f"{leader} was overloaded: {symptom_text(strain, name_of)}"
         case Cause.NO_QUORUM:
             away = [name_of(symptom.node) for symptom in diagnosis.evidence if symptom.kind is SymptomKind.AWAY]
             return f"{leader} lost its quorum: {name_list(away)} {'was' if len(away) == 1 else 'were'} away"
-        case cause:
-            return _SENTENCES.get(cause, "{leader} was lost").format(leader=leader, node=name_of(diagnosis.node))
+        case cause if cause in _SENTENCES:
+            return _SENTENCES[cause].format(leader=leader, node=name_of(diagnosis.node))
+        case _:
+            return ": ".join(filter(None, (seen, "; ".join(_symptom_texts(diagnosis, name_of, *_MEASURED)))))
 
 
-def _observed_text(diagnosis: ElectionDiagnosis, was_replaced: bool) -> str:
-    """Say what all the alternatives would explain."""
-    if diagnosis.symptom(SymptomKind.KEPT_LEADING):
-        return "kept leading, but acknowledged no write"
-    if diagnosis.symptom(SymptomKind.REFUSED) and not diagnosis.symptom(SymptomKind.STEPPED_DOWN):
-        return "went down"
-    if diagnosis.evidence and diagnosis.evidence[0].kind is SymptomKind.SILENT:
-        return "became unresponsive"
-    if diagnosis.causes[0] is Cause.NO_QUORUM:
-        return "lost its quorum"
+def _seen_text(diagnosis: ElectionDiagnosis, leader: str, name_of: NodeNames, *, was_replaced: bool) -> str:
+    """Say what happened, in words that are true whatever the cause."""
+    if (kept_leading := diagnosis.symptom(SymptomKind.KEPT_LEADING)) is not None:
+        return symptom_text(kept_leading, name_of)
+    if diagnosis.symptom(SymptomKind.REFUSED):
+        return (
+            f"{leader} stopped leading, and went down"
+            if diagnosis.symptom(SymptomKind.STEPPED_DOWN)
+            else f"{leader} went down"
+        )
+    if (silent := diagnosis.symptom(SymptomKind.SILENT)) is not None:
+        return symptom_text(silent, name_of)
     if diagnosis.symptom(SymptomKind.UNAWARE):
-        return "responded to us, but not to the others"
-    return "lost its leadership although it responded" if was_replaced else "was not seen to lead for a while"
+        return f"{leader} responded, but did not hear of its successor"
+    if diagnosis.symptom(SymptomKind.LEADERLESS, SymptomKind.FAILED_ATTEMPTS, SymptomKind.NO_REPLY):
+        return "The members responded, but were slow to elect a leader"
+    if diagnosis.symptom(SymptomKind.STEPPED_DOWN):
+        return f"{leader} responded, but stopped leading"
+    return f"{leader} lost its leadership" if was_replaced else f"{leader} was not seen to work for a while"
 
 
-def _alternatives_text(diagnosis: ElectionDiagnosis, name_of: NodeNames) -> str:
-    measured = {Cause.OVERLOAD: diagnosis.symptom(*_OF_OVERLOAD), Cause.SLOW_DISK: diagnosis.symptom(*_DISK)}
-    texts = []
-    for cause in diagnosis.causes:
-        text = _ALTERNATIVES.get(cause, str(cause))
-        if cause is Cause.RETURNING_MEMBER and (away := diagnosis.symptom(SymptomKind.AWAY)) is not None:
-            text = f"{name_of(away.node)} came back with a higher term"
-        elif (symptom := measured.get(cause)) is not None:
-            text += f" ({symptom_text(replace(symptom, usual=None), name_of)})"
-        texts.append(text)
-    return f"either {', '.join(texts[:-1])}, or {texts[-1]}"
+def _symptom_texts(diagnosis: ElectionDiagnosis, name_of: NodeNames, *kinds: SymptomKind) -> list[str]:
+    symptoms = [symptom for symptom in diagnosis.evidence if symptom.kind in kinds]
+    return [symptom_text(symptom, name_of) for symptom in symptoms[:_MAX_FURTHER_SYMPTOMS]]
+
+
+def _usual_causes_text(diagnosis: ElectionDiagnosis) -> str:
+    texts = _USUAL_CAUSES
+    if diagnosis.symptom(*_SIGNS_OF_LIFE):
+        texts = texts | {Cause.LEADER_SILENT: "too little CPU"}
+    return ", ".join(
+        [*dict.fromkeys(texts[cause] for cause in diagnosis.causes if cause in texts), "or something else"]
+    )
+
+
+def unusual_line_text(line: UnusualLine, name_of: NodeNames) -> str:
+    """Return a text such as ``n1 logged an error at 14:05:09.31``, and then the line, if it may be shown."""
+    what = f"{name_of(line.node)} logged {_LINES_BY_LEVEL.get(line.level, 'a line')} at {time_of_day(line.at)}"
+    return f"{what}: {line.text}" if line.text else what
+
+
+def unusual_lines_text(diagnosis: ElectionDiagnosis | None, name_of: NodeNames) -> str:
+    """Return a sentence; empty without such lines."""
+    if diagnosis is None or not diagnosis.unusual_lines:
+        return ""
+    texts = dict.fromkeys(unusual_line_text(line, name_of) for line in diagnosis.unusual_lines)
+    return f"Unusual: {'; '.join(texts).removesuffix('.')}."
 
 
 def evidence_text(diagnosis: ElectionDiagnosis, name_of: NodeNames) -> str:
@@ -125,14 +152,10 @@ def with_advice(text: str, advice: str) -> str:
 
 
 def advice_text(diagnosis: ElectionDiagnosis, *, has_logs: bool, was_replaced: bool = True) -> str:
-    """Return what to do about the one cause, or what would tell several apart; empty if there is nothing to say."""
+    """Return what to do about the one cause, or where to look for it; empty if there is nothing to say."""
     if (cause := diagnosis.only_cause) is not None:
         may_wait = was_replaced and cause in (Cause.SLOW_DISK, Cause.OVERLOAD)
         return _ADVICE.get(cause, "") + (", or a longer election timeout" if may_wait else "")
-    witnesses = [_WITNESSES[cause] for cause in diagnosis.causes if cause in _WITNESSES]
-    if diagnosis.symptom(*_DISK):
-        witnesses = [witness for witness in witnesses if witness != _WITNESSES[Cause.SLOW_DISK]]
-    if was_replaced and not has_logs:
-        witnesses.insert(0, "the nodes' logs (see --log-cmd)")
-    chosen = list(dict.fromkeys(witnesses))[:_MAX_WITNESSES] or ["its log"]
-    return f"to tell which, look at {name_list(chosen)}"
+    if diagnosis.unusual_lines:
+        return "read the nodes' logs around their unusual lines"
+    return "read the nodes' logs for those seconds" + (" (see --log-cmd)" if was_replaced and not has_logs else "")

@@ -6,6 +6,7 @@ from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import (
     REFUSES_CLIENTS,
+    SNAPSHOT_BEGUN,
     ElectionEvent,
     ElectionEventKind,
     EventSource,
@@ -26,7 +27,8 @@ _TEXTS = {
     ElectionEventKind.SERVING: "serves as the leader",
     ElectionEventKind.FIRST_WRITE: "first write acknowledged",
     ElectionEventKind.SNAPSHOT: "logs a snapshot",
-    ElectionEventKind.SHUTDOWN: "is told to stop",
+    ElectionEventKind.SHUTDOWN: "logs its shutdown",
+    ElectionEventKind.DISK_ERROR: "logs a failed write to disk",
     ElectionEventKind.PRE_VOTE: "holds a pre-vote{for_term}",
     ElectionEventKind.CAMPAIGN: "campaigns{for_term}",
     ElectionEventKind.VOTE: "votes for {peer}{in_term}",
@@ -54,6 +56,8 @@ def election_event_text(event: ElectionEvent, election: Election, name_of: NodeN
     """Return what the event's node did, without that node's name: ``campaigns for term 3``."""
     if event.reason == REFUSES_CLIENTS:
         return "refuses clients, but still runs"
+    if event.kind is ElectionEventKind.DEFRAGMENTATION:
+        return "begins a defragmentation" if event.reason == SNAPSHOT_BEGUN else "ends a defragmentation"
     text = _action_text(event, election, name_of)
     if event.source is EventSource.METRICS:
         return f"{text} (up to {event.uncertainty_s:.1f} s earlier)"

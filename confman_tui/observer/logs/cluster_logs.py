@@ -14,14 +14,22 @@ from typing import Protocol
 from confman_tui.cluster.node_logs import BoundedLog, ElectionRelevance, NodeLogLine
 from confman_tui.core.clock import Clock
 from confman_tui.core.text.log_lines import continues_message
-from confman_tui.elections.events import LoggedEvent
+from confman_tui.elections.events import ElectionEventKind, LoggedEvent
 from confman_tui.elections.raft_logs.event_limit import EventLimit, is_routine
 from confman_tui.elections.raft_logs.reader import KEYWORDS, RaftLogReader
 from confman_tui.observer.logs.log_tail import LogTail
+from confman_tui.observer.logs.new_messages import NewMessages
 
 _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
 """Also an ID in hex, and a duration with its unit."""
 _MESSAGE_ID_BYTES = 6
+_POSSIBLE_CAUSES = (
+    ElectionEventKind.DISK_ERROR,
+    ElectionEventKind.SLOW_FSYNC,
+    ElectionEventKind.DEFRAGMENTATION,
+    ElectionEventKind.SNAPSHOT,
+)
+"""The lines of all other events are an election's own steps."""
 
 
 class FollowedLog(Protocol):
@@ -48,11 +56,15 @@ class ClusterLogs:
         self._is_first_poll = bool(paths)
         self._without_leader: list[str] = []
         """The nodes whose logs were joined in the middle, until their parsers have been told the leader."""
+        self.new_messages = NewMessages()
+        for node in paths:
+            self.new_messages.follow(node, clock())
 
     def add(self, node: str, log: FollowedLog) -> None:
         """Also read a log that begins in the middle."""
         self._tails.append(log)
         self._reader.add_node(node)
+        self.new_messages.follow(node, self._clock())
         self._without_leader.append(node)
 
     def set_names(self, names: Mapping[str, Collection[str]]) -> None:
@@ -76,7 +88,10 @@ class ClusterLogs:
         lines = [line for tail in self._tails for line in tail.read(now, wall_clock_lead_s)]
         events = []
         relevance: dict[int, ElectionRelevance] = {}
+        steps = set()
         for line, event in self._reader.read_with_lines(line for line in lines if not line.may_be_old):
+            if event.kind not in _POSSIBLE_CAUSES:
+                steps.add(id(line))
             if self._is_first_poll or not self._limit.admits(event, now):
                 continue
             events.append(event)
@@ -85,7 +100,13 @@ class ClusterLogs:
             else:
                 relevance[id(line)] = ElectionRelevance.DECISIVE
         self._is_first_poll = False
-        self._log.extend(_classified(lines, relevance))
+        classified = []
+        for message in _messages(lines):
+            with_id = list(_classified(message, relevance))
+            classified += with_id
+            if id(message[0]) not in steps:
+                self.new_messages.add(with_id, now)
+        self._log.extend(classified)
         return tuple(events)
 
     def take_lines(self) -> tuple[tuple[NodeLogLine, ...], int]:
@@ -97,18 +118,17 @@ class ClusterLogs:
         return tuple(log.lines()), log.dropped + new_skips
 
 
-def _classified(lines: Sequence[NodeLogLine], relevance: Mapping[int, ElectionRelevance]) -> Iterator[NodeLogLine]:
-    """Yield the lines with what a `BoundedLog` decides by. ``relevance`` is by the `id` of a line."""
-    for message in _messages(lines):
-        pattern = message[0].node + _NUMBER.sub("0", "\n".join(line.text for line in message))
-        message_id = int.from_bytes(hashlib.blake2b(pattern.encode(), digest_size=_MESSAGE_ID_BYTES).digest())
-        for line in message:
-            yield replace(
-                line,
-                relevance=relevance.get(id(line), ElectionRelevance.NONE),
-                message_id=message_id,
-                continues=line is not message[0],
-            )
+def _classified(message: Sequence[NodeLogLine], relevance: Mapping[int, ElectionRelevance]) -> Iterator[NodeLogLine]:
+    """Yield the message's lines with what a `BoundedLog` decides by. ``relevance`` is by the `id` of a line."""
+    pattern = message[0].node + _NUMBER.sub("0", "\n".join(line.text for line in message))
+    message_id = int.from_bytes(hashlib.blake2b(pattern.encode(), digest_size=_MESSAGE_ID_BYTES).digest())
+    for line in message:
+        yield replace(
+            line,
+            relevance=relevance.get(id(line), ElectionRelevance.NONE),
+            message_id=message_id,
+            continues=line is not message[0],
+        )
 
 
 def _messages(lines: Sequence[NodeLogLine]) -> list[list[NodeLogLine]]:

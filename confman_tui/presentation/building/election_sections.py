@@ -11,11 +11,13 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.text.details import detail_sentences, what_to_try_text
 from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.elections.text.of_diagnosis import with_advice
-from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.elections.text.of_traits import shared_text
+from confman_tui.presentation.graphs.of_election import election_picture, number_and_count
 from confman_tui.presentation.page import ElectionGallery, Remark, Section, Table
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
 from confman_tui.results.model import DrillRound
+from confman_tui.results.timeline.frequent_elections import frequent_elections
 from confman_tui.results.timeline.incident_text import election_cause_text, election_outcome_text, election_text
 from confman_tui.results.timeline.incidents import election_cost_s
 
@@ -30,6 +32,8 @@ def elections_section(elections: Sequence[Election], names: NodeNames) -> Sectio
     """Return the table of the elections, with the details and advice that a report's pictures have, for the longest."""
     table = elections_table(elections, names)
     notes = list(table.notes)
+    if frequent_elections(elections) is None:  # or else the warning says it
+        notes += filter(None, [shared_text(elections, names)])
     longest = [elections[index] for index in sorted(_longest_first(elections)[:_BRIEF_EXPLANATIONS])]
     details = [detail_sentences(election, names) for election in longest]
     advice = [what_to_try_text(election) for election in longest]
@@ -56,7 +60,10 @@ def election_gallery(elections: Sequence[Election], names: NodeNames) -> Electio
             break
         shown.append(index)
     pictures = tuple(
-        (start_time_text(elections[index]), election_picture(elections[index], index + 1, len(elections), names))
+        (
+            start_time_text(elections[index]),
+            election_picture(elections[index], *number_and_count(elections, index), names),
+        )
         for index in sorted(shown)
     )
     notes = []

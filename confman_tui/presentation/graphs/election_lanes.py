@@ -18,6 +18,7 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.elections.record.own_events import is_return
 from confman_tui.elections.record.times import times_of
+from confman_tui.elections.text.explanation import is_only_stall
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.settings.faults.kinds import FaultKind
 
@@ -121,7 +122,17 @@ def node_lane(election: Election, node: str, label: str, start_s: float, end_s: 
     # Metrics are read too rarely to say when a state began.
     events = [event for event in election.events if event.node == node and event.source is not EventSource.METRICS]
     changes = list(_changes_from_events(election, node, events) if events else _changes_from_steps(election, node))
-    return ElectionLane(label, node, _spans(changes, start_s, end_s), tuple(marks))
+    return ElectionLane(label, node, _spans(_noticing_from_loss(election, changes), start_s, end_s), tuple(marks))
+
+
+def _noticing_from_loss(election: Election, changes: list[_StateChange]) -> list[_StateChange]:
+    """Show a plain follower for as long as there was nothing to notice: before the loss, or if the leader stayed."""
+    lost_s = 0.0 if election.fault is not None else election.lost_s or 0.0
+    if is_only_stall(election):
+        lost_s = inf
+    before = [(at_s, state) for at_s, state in changes if at_s < lost_s]
+    plain = [(at_s, LaneState.FOLLOWER if state is LaneState.FOLLOWS_OLD_LEADER else state) for at_s, state in before]
+    return [*plain, (lost_s, before[-1][1]), *(change for change in changes if change[0] >= lost_s)]
 
 
 def writes_lane(election: Election, start_s: float, end_s: float) -> ElectionLane:
@@ -156,7 +167,7 @@ def with_present_state(
     elif view is not None and (polled := next((node for node in view.nodes if node.node == lane.node), None)):
         is_follower = polled.state in (NodeState.FOLLOWER, NodeState.FOLLOWER_OF_DEAD)
         if is_follower and polled.names_leader is not None and polled.names_leader == election.old_leader:
-            changes = [(-inf, LaneState.FOLLOWS_OLD_LEADER)]
+            changes = _noticing_from_loss(election, [(-inf, LaneState.FOLLOWS_OLD_LEADER)])
     return replace(lane, spans=_spans(changes, span.start_s, span.end_s))
 
 

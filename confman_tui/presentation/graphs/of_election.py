@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import ClientStall
@@ -16,8 +16,8 @@ from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPha
 from confman_tui.elections.record.shown_events import with_shown_events
 from confman_tui.elections.record.times import origin_text, times_of
 from confman_tui.elections.text.details import detail_sentences, what_to_try_text
-from confman_tui.elections.text.explanation import downtime_start_text, explanation_text
-from confman_tui.elections.text.of_diagnosis import evidence_text
+from confman_tui.elections.text.explanation import downtime_start_text, explanation_text, is_only_stall
+from confman_tui.elections.text.of_diagnosis import evidence_text, unusual_line_text
 from confman_tui.elections.text.of_events import election_event_text, hidden_votes_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.graphs.election_lanes import (
@@ -79,6 +79,8 @@ class ElectionPicture:
     """The nodes, then the writes."""
     phases: tuple[ElectionPhase, ...]
     rows: tuple[ElectionRow, ...]
+    unusual_lines: tuple[str, ...] = ()
+    """They hold servers' text."""
 
     @property
     def legend_states(self) -> tuple[LaneState, ...]:
@@ -99,6 +101,12 @@ class ElectionPicture:
         return (at_s - self.start_s) / (self.end_s - self.start_s)
 
 
+def number_and_count(elections: Sequence[Election], index: int) -> tuple[int, int]:
+    """Return the position of one election, from 1, and how many there are. Mere stalls are counted apart."""
+    is_alike = [is_only_stall(election) == is_only_stall(elections[index]) for election in elections]
+    return sum(is_alike[: index + 1]), sum(is_alike)
+
+
 def election_picture(
     election: Election, number: int, count: int, name_of: NodeNames, now: float | None = None
 ) -> ElectionPicture:
@@ -108,7 +116,7 @@ def election_picture(
     start_s, end_s = _time_range(shown, elapsed_s)
     lanes = [node_lane(shown, node, name_of(node), start_s, end_s) for node in _nodes(election)]
     title_parts: tuple[str, ...] = (
-        f"Election {number:,} of {count:,}",
+        f"{'Leader stall' if is_only_stall(election) else 'Election'} {number:,} of {count:,}",
         _leaders_text(election, name_of, is_ongoing=now is not None),
         _terms_text(election),
         _cost_text(election, elapsed_s),
@@ -117,6 +125,7 @@ def election_picture(
     if election.is_restart:
         title_parts = (title_parts[0], "restart", _leader_after_restart_text(election, name_of))
     explanation = explanation_text(election, name_of) or election_cause_text(election, name_of)
+    lines = () if election.diagnosis is None else election.diagnosis.unusual_lines
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
         explanation=explanation,
@@ -130,6 +139,7 @@ def election_picture(
         lanes=(*lanes, writes_lane(election, start_s, end_s)),
         phases=phases_of(election),
         rows=tuple(_row(event, election, name_of) for event in shown.events),
+        unusual_lines=tuple(dict.fromkeys(unusual_line_text(line, name_of) for line in lines)),
     )
 
 

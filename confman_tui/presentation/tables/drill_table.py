@@ -159,7 +159,8 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
     for round_ in rounds:
         change = "none"
         if (election := round_.election) is not None and not election.stalled:
-            change = "transfer" if election.transfer else "election"
+            change = "leader change" if election.may_be_transfer else "election"
+            change = "transfer" if election.has_logged_handover else change
             change += f", term {_term_change(round_)}" if election.term_after is not None else ""
         rows.append(
             (
@@ -235,7 +236,7 @@ def _round_notes(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
     head = f"round {round_.number}"
     election = round_.election
     yield from _round_problems(round_, name_of)
-    if election is not None and election.transfer and not round_.rolling:
+    if election is not None and election.has_logged_handover and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
     if round_.judged and unproven_downtime(election).seconds:
         yield f"{head}: too few writes show whether the election caused any write downtime"

@@ -21,11 +21,13 @@ from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 
 _TIME_FORMAT = "%a %H:%M:%S"
-_LEADER_STATES: dict[tuple[DiagnosedCause, ...], str] = {
-    (DiagnosedCause.LEADER_ENDED,): "gone",
-    (DiagnosedCause.LEADER_LEFT,): "left",
-    (DiagnosedCause.LEADER_SILENT,): "unresponsive",
-    (DiagnosedCause.LEADER_CUT_OFF,): "cut off",
+_LEADER_STATES = {
+    DiagnosedCause.LEADER_ENDED: "gone",
+    DiagnosedCause.LEADER_LEFT: "left",
+    DiagnosedCause.LEADER_SILENT: "unresponsive",
+    DiagnosedCause.LEADER_CUT_OFF: "cut off",
+    DiagnosedCause.OTHER: "lost",
+    DiagnosedCause.UNKNOWN: "lost",
 }
 
 
@@ -48,9 +50,7 @@ def short_cause(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if (diagnosis := election.shown_diagnosis) is None:
         is_named = election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION)
         return f"{election.cause}, {leader}" if is_named else f"{leader} lost"
-    if diagnosis.is_unknown or len(diagnosis.causes) > 2:
-        return f"{leader} lost"
-    if (state := _LEADER_STATES.get(diagnosis.causes)) is not None:
+    if (state := _LEADER_STATES.get(diagnosis.certain_cause)) is not None:
         return f"{leader} {state}"
     return ", ".join(filter(None, (diagnosis.label, diagnosis.node and name_of(diagnosis.node))))
 

@@ -14,7 +14,7 @@ from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
-from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, with_advice
+from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, unusual_lines_text, with_advice
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
@@ -99,14 +99,15 @@ def election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     explanation = explanation_text(election, name_of)
     if not explanation:
         return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
-    return with_advice(f"{outcome}. {explanation}", election_advice_text(election))
+    text = f"{outcome}. {explanation} {unusual_lines_text(election.diagnosis, name_of)}"
+    return with_advice(text.rstrip(), election_advice_text(election))
 
 
 def election_outcome_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if election.is_restart and election.new_leader is not None:
         term = "" if election.term_after is None else f" term {election.term_after}"
         return f"{name_of(election.new_leader)} leads{term}"
-    how = "leads again, still" if election.leader_stayed else "took over" if election.transfer else "elected"
+    how = "leads again, still" if election.leader_stayed else "took over" if election.may_be_transfer else "elected"
     text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
         text = f"{name_of(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
@@ -138,8 +139,8 @@ def outage_text(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
 
 
 def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames = NO_NAMES) -> str:
-    sentence = diagnosis_text(diagnosis, name_of, was_replaced=False)
-    return with_advice(f"{sentence}.", advice_text(diagnosis, has_logs=False, was_replaced=False))
+    text = f"{diagnosis_text(diagnosis, name_of, was_replaced=False)}. {unusual_lines_text(diagnosis, name_of)}"
+    return with_advice(text.rstrip(), advice_text(diagnosis, has_logs=False, was_replaced=False))
 
 
 def outage_cause(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:

@@ -13,6 +13,7 @@ from confman_tui.cluster.states import Fact
 from confman_tui.core.text.numbers import name_list, seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
+from confman_tui.elections.text.explanation import is_only_stall
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
 from confman_tui.results.model import ScenarioResult
@@ -174,7 +175,8 @@ def election_cost_s(election: Election) -> float:
 
 def _election_incidents(election: Election, name_of: NodeNames) -> Iterator[Incident]:
     if election.lost_s is not None and not election.is_restart:
-        text = f"{name_of(election.old_leader)} is no longer the leader"
+        what = "is not seen to lead" if is_only_stall(election) else "is no longer the leader"
+        text = f"{name_of(election.old_leader)} {what}"
         yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
     text = election_text(election, name_of)
     if election.fault is not None and not election.events:

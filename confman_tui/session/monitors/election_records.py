@@ -34,7 +34,8 @@ Update = ElectionAdvanced | ElectionEventsAdded | DowntimeDiagnosed | EvidenceRe
 
 
 def _logged_count(election: Election) -> int:
-    return sum(event.source is EventSource.LOG for event in election.events)
+    lines = () if election.diagnosis is None else election.diagnosis.unusual_lines
+    return len(lines) + sum(event.source is EventSource.LOG for event in election.events)
 
 
 class ElectionRecords:

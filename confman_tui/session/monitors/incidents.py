@@ -126,7 +126,8 @@ class IncidentTracker(ChangeListener):
     def record_and_emit(self, event: Event) -> None:
         """Pass on an event of another monitor, and keep what it may show of an election."""
         match event:
-            case RaftEventsLogged(events):
+            case RaftEventsLogged(events, messages):
+                self._records.sources.add_new_messages(messages)
                 self._records.sources.add_logged(events)
                 if self.snapshots is not None:
                     self.snapshots.add_logged(events, self._monitor.view.leader)

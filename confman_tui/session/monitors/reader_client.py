@@ -123,11 +123,12 @@ class ReaderClient:
         match message:
             case SourcesRead():
                 self.on_sources(message)
-            case EventsRead(events) if self._saves_lines:
-                self._emit(RaftEventsLogged(events))
-            case EventsRead(events):
-                self._emit(UnsavedLinesRead(events=events))
-                self._emit(RaftEventsLogged(tuple(replace(event, line="") for event in events)))
+            case EventsRead(events, messages) if self._saves_lines:
+                self._emit(RaftEventsLogged(events, messages))
+            case EventsRead(events, messages):
+                self._emit(UnsavedLinesRead(events=events, new_lines=tuple(new.line for new in messages)))
+                without_text = tuple(replace(new, line=replace(new.line, text="")) for new in messages)
+                self._emit(RaftEventsLogged(tuple(replace(event, line="") for event in events), without_text))
             case NodeReading():
                 self._on_reading(message)
 

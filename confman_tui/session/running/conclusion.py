@@ -33,6 +33,7 @@ from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.frequent_elections import frequent_elections_finding
 from confman_tui.results.timeline.long_outages import long_outage_finding
 from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
@@ -117,6 +118,7 @@ async def verify_and_build_result(
     findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, started)
     cluster.incidents.update_election_events()
+    findings += filter(None, [frequent_elections_finding(run.timeline.elections, run.faults.periods())])
     if await claim.excuses(findings):
         findings = without_accusations(findings, expired=have_keys_expired(run.findings))
         reads = None

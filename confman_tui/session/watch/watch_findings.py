@@ -15,6 +15,7 @@ from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import EXIT_OK, EXIT_UNHEALTHY, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Quote
+from confman_tui.results.timeline.frequent_elections import frequent_elections
 from confman_tui.results.timeline.long_outages import time_without_leader
 from confman_tui.results.timeline.node_times import MIN_OUT_OF_SERVICE_S, REJOIN_AFTER_ELECTION_S, unexplained_absences
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -35,6 +36,8 @@ def watch_findings(timeline: RunTimeline, now: float, usual_election_s: float) -
     for seen in watched.findings_besides_restarts:
         if seen.finding.kind in kinds and not seen.active and _outlasts_elections(seen, timeline):
             findings.append(Finding.of_statement(EXIT_OK, _quote(seen)))
+    if (frequent := frequent_elections(timeline.elections)) is not None:
+        findings.append(Finding.of_statement(EXIT_OK, frequent))
     return findings
 
 

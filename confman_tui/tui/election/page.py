@@ -80,6 +80,9 @@ def election_page(
     budget = _RowBudget(height - len(title) - 1, len(events))
     lanes = budget.take_or_list(drawing.lanes(cursor if cursor < len(picture.rows) else None), _FEWEST_LIST_ROWS)
     explanation = budget.take_or_list(_paragraph([picture.explanation], width, theme.strong), _FEWEST_LIST_ROWS)
+    logged = []
+    for text in picture.unusual_lines:
+        logged += budget.take_or_list(_paragraph([text], width, theme.warn), _FEW_LIST_ROWS - 1)
     phases = budget.take_if_free(drawing.phase_ruler(), _ENOUGH_LIST_ROWS + 5) if lanes else []
     phases = phases or budget.take_or_list(drawing.phase_list(), _FEWEST_LIST_ROWS)
     times = budget.take_or_list(_paragraph([picture.times], width, theme.text), _FEW_LIST_ROWS - 1)
@@ -92,7 +95,7 @@ def election_page(
     gap_above_notes = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     gap_above_list = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
-    texts = [*title, *explanation, *details, *advice]
+    texts = [*title, *explanation, *logged, *details, *advice]
     return ElectionPage(
         above=[*texts, *gap_above_lanes, *lanes, *phases, *times, *legend, *gap_above_list],
         listed=[*events, *overflow],

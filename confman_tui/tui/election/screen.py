@@ -16,8 +16,10 @@ from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import EventSource
+from confman_tui.elections.text.explanation import is_only_stall
+from confman_tui.elections.text.of_traits import shared_text
 from confman_tui.presentation.graphs.election_lanes import with_present_state
-from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.presentation.graphs.of_election import election_picture, number_and_count
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH
 from confman_tui.tui.election.pane import ElectionPane
@@ -122,7 +124,7 @@ class ElectionScreen(Dialog[None]):
         if index == len(elections) - 1:
             self._chosen_origin = None
         if elections:
-            self._show_election(elections[index], index + 1, len(elections), frame.now)
+            self._show_election(elections[index], *number_and_count(elections, index), frame.now)
         else:
             self.election = None
             self._last_drawn_inputs = None
@@ -141,8 +143,9 @@ class ElectionScreen(Dialog[None]):
     def _show_election(self, election: Election, number: int, count: int, now: float) -> None:
         state = self._state()
         ongoing_until = now if election is state.ongoing_election else None
-        number += state.elections_dropped
-        count += state.elections_dropped
+        if not is_only_stall(election):
+            number += state.elections_dropped
+            count += state.elections_dropped
         inputs = (election, number, count, ongoing_until, state.names)
         if inputs == self._last_drawn_inputs:
             return
@@ -153,6 +156,9 @@ class ElectionScreen(Dialog[None]):
         if state.earlier is not None and election.origin < state.earlier.until:
             first, *others = picture.title_parts
             picture = replace(picture, title_parts=(f"{first}, {state.earlier.label}", *others))
+        if ongoing_until is None and election.fault is None:
+            shared = shared_text(state.elections, state.known_names)
+            picture = replace(picture, details=tuple(filter(None, (*picture.details, shared))))
         if ongoing_until is not None:
             lanes = (with_present_state(lane, election, state.view, state.open_downtime) for lane in picture.lanes)
             picture = replace(picture, lanes=tuple(lanes))

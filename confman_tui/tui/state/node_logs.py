@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.node_logs import LogSource
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
-from confman_tui.elections.events import ElectionEvent, EventSource, LoggedEvent
+from confman_tui.elections.events import ElectionEvent, EventSource, LoggedEvent, UnusualLine
 from confman_tui.elections.record.ordering import CLOCKS_DIFFER_S
 
 MAX_EVENT_LINES = 5000
@@ -22,12 +23,32 @@ class OwnLogsState:
     """The nodes of which the event log has said that their logs are followed."""
     unsaved_events: tuple[LoggedEvent, ...] = ()
     """The latest events with their lines, which the elections lack."""
+    unsaved_lines: tuple[UnusualLine, ...] = ()
+    """The latest new messages with their text, which the diagnoses lack."""
 
-    def with_unsaved(self, events: Sequence[LoggedEvent]) -> OwnLogsState:
-        return replace(self, unsaved_events=(*self.unsaved_events, *events)[-MAX_EVENT_LINES:]) if events else self
+    def with_unsaved(self, events: Sequence[LoggedEvent], lines: Sequence[UnusualLine] = ()) -> OwnLogsState:
+        if not (events or lines):
+            return self
+        return replace(
+            self,
+            unsaved_events=(*self.unsaved_events, *events)[-MAX_EVENT_LINES:],
+            unsaved_lines=(*self.unsaved_lines, *lines)[-MAX_EVENT_LINES:],
+        )
+
+    def with_texts(self, diagnosis: ElectionDiagnosis) -> ElectionDiagnosis:
+        """Return the diagnosis with the text of its unusual lines, only for the dashboard."""
+        times = {line.at for line in diagnosis.unusual_lines}
+        candidates = [line for line in self.unsaved_lines if line.at in times]
+        lines: list[UnusualLine] = []
+        for line in diagnosis.unusual_lines:
+            matches = (known for known in candidates if replace(known, text="") == line and known not in lines)
+            lines.append(next(matches, line))
+        return replace(diagnosis, unusual_lines=tuple(lines))
 
     def with_lines(self, election: Election) -> Election:
-        """Return the election with the lines of its events, only for the dashboard."""
+        """Return the election with the lines of its events and its diagnosis, only for the dashboard."""
+        if election.diagnosis is not None and election.diagnosis.unusual_lines:
+            election = replace(election, diagnosis=self.with_texts(election.diagnosis))
         logged = [event for event in election.events if event.source is EventSource.LOG]
         if not (logged and self.unsaved_events):
             return election

@@ -26,6 +26,7 @@ from confman_tui.session.events import (
     ClusterRestarted,
     ConfigurationChanged,
     DeferredRunDropped,
+    DowntimeDiagnosed,
     DrillEnded,
     DrillRoundEnded,
     ElectionAdvanced,
@@ -125,6 +126,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.ongoing_election = event.election
         state.log.add(election_line(event.election, state.names, ongoing=True))
         return True
+    if isinstance(event, DowntimeDiagnosed):
+        event = replace(event, diagnosis=state.own_logs.with_texts(event.diagnosis))
     line = log_line_for(
         with_shown_name(event, state), state.names, {election.origin for election in state.elections}, now
     )
@@ -181,7 +184,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
         state.node_log.extend(event.lines)
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, UnsavedLinesRead):
-        state.own_logs = state.own_logs.with_unsaved(event.events)
+        state.own_logs = state.own_logs.with_unsaved(event.events, event.new_lines)
         state.node_log.extend(event.lines)
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, StreamsSampled | MetricsScraped):

@@ -1,0 +1,31 @@
+"""Finds failed writes to disk in any server's log, by the words that the operating system has for them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.text.log_lines import LogLevel, is_exception
+from confman_tui.elections.events import DISK_FULL, ElectionEventKind
+from confman_tui.elections.raft_logs.parser import LogParser, ParsedEvent
+
+_SYSTEM_ERROR = re.compile(
+    r'(?i)(?:: "?|err(?:or)?"?[:=]"| \(|\d\] )'
+    r"(?:(?P<full>no space left on device|dis[ck] quota exceeded)"
+    r"|input/output error|read-only file system|file too large)"
+)
+"""The words must stand where an error's cause does, since servers also quote keys."""
+_NO_OWN_WRITE = re.compile(r"rpc error|\bread /")
+"""A follower repeats the error that the leader returned to it."""
+
+
+class DiskErrorParser(LogParser):
+    library = None
+    keywords = ("space left on device", "quota exceeded", "/output error", "-only file system", "ile too large")
+
+    def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
+        if line.level < LogLevel.WARNING or not self.has_keyword(line) or _NO_OWN_WRITE.search(line.text):
+            return
+        if (line.level >= LogLevel.ERROR or is_exception(line.text)) and (found := _SYSTEM_ERROR.search(line.text)):
+            yield ParsedEvent(ElectionEventKind.DISK_ERROR, reason=DISK_FULL if found["full"] else "")

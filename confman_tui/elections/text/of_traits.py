@@ -1,0 +1,30 @@
+"""Words what many elections have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.elections.election import Election
+from confman_tui.elections.record.shared_traits import ElectionTrait, TraitKind, shared_trait, unplanned
+
+_TEXTS = {
+    TraitKind.CAUSE_ON_NODE: 'the diagnosis was "{cause}" for {node}',
+    TraitKind.CAUSE: 'the diagnosis was "{cause}"',
+    TraitKind.FIRST_WITHOUT_LEADER: "{node} was the first to lose its leader",
+    TraitKind.OLD_LEADER: "{node} was the old leader",
+    TraitKind.LEADER_FAILED_POLLS: "the old leader missed polls",
+    TraitKind.LEADER_RESPONDED: "the old leader kept responding",
+}
+
+
+def trait_text(trait: ElectionTrait, count: int, total: int, name_of: NodeNames) -> str:
+    what = _TEXTS[trait.kind].format(node=name_of(trait.node), cause=trait.cause and trait.cause.label)
+    return f"{what} in {count:,} of {total:,}"
+
+
+def shared_text(elections: Iterable[Election], name_of: NodeNames) -> str:
+    """Return a sentence on the unplanned elections; empty if they are few, or share nothing."""
+    counted = unplanned(elections)
+    shared = shared_trait(counted)
+    return "" if shared is None else f"In common: {trait_text(*shared, len(counted), name_of)} elections."

@@ -1,0 +1,55 @@
+"""Warns of a cluster that keeps electing without our doing."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable, Sequence
+
+from confman_tui.checks.failed_requests import AFTERMATH_S
+from confman_tui.core.periods import Period
+from confman_tui.elections.diagnosis.causes import DiagnosedCause
+from confman_tui.elections.election import Election
+from confman_tui.elections.record.shared_traits import MANY_ELECTIONS, TraitKind, shared_trait, unplanned
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement
+
+CHECK = "frequent elections"
+WINDOW_S = 300.0
+
+
+class FrequentElections(Statement, frozen=True):
+    """``count`` of ``total`` elections began within ``seconds``. Of the total, ``sharing`` have the `ElectionTrait`
+    that ``trait``, ``cause`` and the node make up."""
+
+    kind = "frequent_elections"
+    count: int
+    seconds: float
+    total: int
+    sharing: int = 0
+    trait: TraitKind | None = None
+    cause: DiagnosedCause | None = None
+
+
+def frequent_elections(elections: Iterable[Election], disturbed: Sequence[Period] = ()) -> FrequentElections | None:
+    """Elections don't count in the periods in which we ``disturbed`` the cluster, or just after them."""
+    counted = [
+        election
+        for election in unplanned(elections)
+        if not any(start <= election.origin <= end + AFTERMATH_S for start, end in disturbed)
+    ]
+    origins = sorted(election.origin for election in counted)
+    windows = (range(first, bisect_right(origins, origin + WINDOW_S)) for first, origin in enumerate(origins))
+    densest = max(windows, key=len, default=range(0))
+    if len(densest) < MANY_ELECTIONS:
+        return None
+    seconds = round(origins[densest[-1]] - origins[densest[0]], 3)
+    if (shared := shared_trait(counted)) is None:
+        return FrequentElections(len(densest), seconds, len(counted))
+    trait, sharing = shared
+    nodes = () if trait.node is None else (trait.node,)
+    return FrequentElections(len(densest), seconds, len(counted), sharing, trait.kind, trait.cause, nodes=nodes)
+
+
+def frequent_elections_finding(elections: Iterable[Election], disturbed: Sequence[Period]) -> Finding | None:
+    statement = frequent_elections(elections, disturbed)
+    return None if statement is None else Finding.of_check(CHECK, FindingStatus.WARNING, statement)
