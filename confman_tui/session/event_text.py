@@ -284,7 +284,7 @@ def downtime_reason_text(window: WriteWindow) -> str:
 
 
 def _diagnosed_downtime_line(event: DowntimeDiagnosed, names: NodeNames, now: float) -> EventLine | None:
-    diagnosis = event.diagnosis
+    diagnosis = event.diagnosis.with_downtime(event.window.seconds or 0.0)
     reason = main_reason(event.window.parts, event.window.reason)
     if event.window.reason is not None and event.window.reason.continues:
         return None

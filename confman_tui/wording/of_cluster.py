@@ -117,8 +117,8 @@ class FrequentElectionsWording(Wording[FrequentElections]):
             text += f", of {found.total:,} in all"
         if found.trait is None:
             return text
-        trait = ElectionTrait(found.trait, next(iter(found.nodes), None), found.cause)
-        return f"{text}; {trait_text(trait, found.sharing, found.total, names)}"
+        trait = ElectionTrait(found.trait, cause=found.cause)
+        return f"{text}; {trait_text(trait, nodes_text(found, names), found.sharing, found.total)}"
 
 
 def _usual_election_text(usual_s: float) -> str:

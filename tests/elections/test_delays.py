@@ -53,7 +53,7 @@ def test_the_time_under_a_slowed_leader_is_not_called_a_timeout():
 def test_a_transfer_waits_for_no_timeout():
     seen = ObservedElection("stop")
     seen.log_win(0.3)
-    assert seen.explanation(0.35, transfer=True) == "a was stopped, and handed over its leadership."
+    assert seen.explanation(0.35, transfer=True) == "a was stopped, and had a successor at once."
 
 
 def test_time_that_was_not_observed_is_not_explained():

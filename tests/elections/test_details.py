@@ -47,7 +47,7 @@ def test_a_node_is_told_to_stop_only_after_the_fault():
     seen = voted("stop")
     seen.log(0.02, A, "shutdown")
     election = seen.election(1.2, fault=Fault(FaultKind.STOP, A, ORIGIN + 0.03))
-    assert rows_of(election)[:2] == ["0.03 s a is stopped", "0.03 s a is told to stop"]
+    assert rows_of(election)[:2] == ["0.03 s a is stopped", "0.03 s a logs its shutdown"]
 
 
 def test_a_node_that_runs_on_with_its_port_closed_is_not_called_down():
@@ -130,11 +130,10 @@ def test_the_heading_has_the_client_stall_if_it_is_this_elections():
     assert "--request-timeout" in what_to_try_text(election)
     others = replace(election, has_others_stall=True)
     assert "7.23" not in repr(election_picture(others, 1, 1, NAMES))
-    assert what_to_try_text(others).startswith("try a shorter election timeout")
-    assert "--request-timeout" not in what_to_try_text(others)
+    assert what_to_try_text(others) == ""
 
 
 def test_the_table_of_a_report_says_the_same():
-    election = voted().election(1.2)
+    election = voted().election(1.2, client_stall_s=7.23, stalled_users=10, stuck_writes=9)
     note = elections_section([election], NAMES).table.notes[-1]
     assert note.endswith(f"{details_of(election)} → {what_to_try_text(election)}")

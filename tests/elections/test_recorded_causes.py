@@ -42,6 +42,11 @@ def test_the_scoreboard_notices_a_wrong_cause_and_a_wrong_node():
         assert next(falsified.outcomes(with_logs=True)) is Outcome.WRONG
 
 
+def test_other_never_counts_as_the_true_cause():
+    listed = next(found for found in saved_recordings() if next(found.outcomes(with_logs=True)) is Outcome.LISTED)
+    assert next(replace(listed, cause="other").outcomes(with_logs=True)) is Outcome.WRONG
+
+
 def test_the_benchmarks_results_have_the_scoreboards_figures():
     assert table(saved_recordings()) in RESULTS.read_text()
 
@@ -60,7 +65,7 @@ def confman_runs(tmp_path_factory):
 
 @pytest.mark.parametrize("place", ["with-logs", "without-logs"])
 @pytest.mark.parametrize("name", CONFMANS_CAUSES)
-def test_a_real_confman_gets_its_true_cause_alone(confman_runs, name, place):
+def test_a_real_confman_gets_its_true_cause_first_and_with_direct_evidence_alone(confman_runs, name, place):
     cause = CONFMANS_CAUSES[name]
     if cause == "leader_left" and place == "without-logs":
         cause = "leader_ended"
@@ -69,13 +74,15 @@ def test_a_real_confman_gets_its_true_cause_alone(confman_runs, name, place):
     stalls = [found for found in incidents["elections"] if found["stalled"] and found["serving_s"]]
     elections = [found for found in incidents["elections"] if found not in stalls]
     outages = [found for found in incidents["outages"] if found["diagnosis"]]
-    assert {tuple(found["diagnosis"]["causes"]) for found in elections + outages} == ({(cause,)} if cause else set())
+    is_direct = cause not in ("overload", "slow_disk") and (cause, place) != ("links", "without-logs")
+    ends = {(found["diagnosis"]["causes"][0], found["diagnosis"]["causes"][-1]) for found in elections + outages}
+    assert ends == ({(cause, cause if is_direct else "other")} if cause else set())
     assert all(cause in stall["diagnosis"]["causes"] for stall in stalls)
     assert not any("coincided" in found["explanation"] for found in elections)
 
 
 def test_a_hanging_disk_is_named_in_place_of_a_longer_request_timeout(confman_runs):
     text = " ".join(run_details_text(confman_runs("disk-load")).split())
-    assert "Writes waited for a disk: an apply on" in text
+    assert "took at least 10.0 s. Usual causes: a slow disk, or something else." in text
     assert "try --request-timeout" not in text
     assert "try --request-timeout" in " ".join(run_details_text(confman_runs("overload-load")).split())

@@ -80,3 +80,21 @@ def test_a_node_without_metrics_has_a_reason_and_is_rarely_asked(answer, words, 
 def test_a_node_that_is_gone_meanwhile_is_reported():
     reports = run_stepped(polling(f"http://127.0.0.1:{free_port()}", 1.0, 0.25))
     assert [report.detail for report in reports] == ["connection refused"]
+
+
+@pytest.mark.parametrize(("answer", "reported"), [(METRICS, 3), (http(503), 0)], ids=["serves", "fails"])
+def test_a_node_whose_polls_time_out_is_scraped_too_but_only_a_success_is_news(answer, reported):
+    reports = []
+
+    async def main():
+        async with answering(answer) as server:
+            clock = asyncio.get_running_loop().time
+            scraper = Scraper([server.url], reports.append, clock=clock, tls=None, metrics=CONFMAN.metrics)
+            for _ in range(9):
+                scraper.on_timeout(server.url, True)
+                await asyncio.sleep(0.4)
+            await scraper.stop()
+            return server.requests
+
+    assert len(run_stepped(main())) == 3
+    assert len(reports) == reported

@@ -5,12 +5,14 @@ import json
 import signal
 import subprocess
 import sys
+import time
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import psutil
 import pytest
 
+from confman_tui.observer.logs.new_messages import LEARNING_S
 from tests.support import shifted_log
 from tests.support.consul import consul_cluster
 from tests.support.etcd_members import etcd_members
@@ -166,3 +168,35 @@ def text_of(path):
     if not path.is_file():
         return ""
     return (gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()).decode(errors="replace")
+
+
+@pytest.mark.etcd
+@pytest.mark.linux
+def test_a_leaders_failed_write_is_found_in_its_log_and_its_text_is_saved_only_on_request(tmp_path):
+    def failures(watch):
+        diagnoses = (line["diagnosis"] for line in watch.lines("election"))
+        return [line for diagnosis in diagnoses for line in diagnosis["unusual_lines"] if line["level"] == "fatal"]
+
+    with ExitStack() as stack:
+        logs, cluster, _ = stack.enter_context(own_etcd())
+        leader = cluster.leader()
+        cluster.call(leader, "kv/put", key="YQ==", value="YWFh" * 300_000)
+        watches = [Watch(tmp_path / mode, logs, ["--logs", mode], {}) for mode in ("events", "save")]
+        for watch in watches:
+            stack.callback(watch.end)
+        wait_for(lambda: all(watch.open_paths() >= {*map(Path.resolve, logs.values())} for watch in watches), "logs")
+        learned_at = time.monotonic() + LEARNING_S
+        wait_for(lambda: time.monotonic() > learned_at, "the usual lines to be known")
+
+        leader = cluster.leader()
+        follower, _ = cluster.followers()
+        psutil.Process(leader.process.pid).rlimit(psutil.RLIMIT_FSIZE, (800_000, 800_000))  # below the WAL's end
+        cluster.call(follower, "kv/put", key="YQ==", value="YQ==")
+        wait_for(lambda: all(map(failures, watches)), lambda: watches[0].lines("election"))
+
+    for watch, is_saved in zip(watches, (False, True), strict=True):
+        assert failures(watch)[-1]["node"] == leader.url
+        assert any(event["kind"] == "disk_error" for line in watch.lines("election") for event in line["events"])
+        files = (path for path in watch.home.rglob("*") if path.is_file())
+        texts = (gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes() for path in files)
+        assert any(b"file too large" in text for text in texts) == is_saved

@@ -36,6 +36,7 @@ class Recording:
 
     def outcomes(self, *, with_logs: bool) -> Iterator[Outcome]:
         true = {self.cause} if with_logs else {self.cause, self.cause_without_logs}
+        true.discard("other")
         for evidence in self.losses:
             diagnosis = diagnose(evidence if with_logs else replace(evidence, logged=()))
             blames_another = evidence is self.losses[0] and diagnosis.node not in (None, self.node)

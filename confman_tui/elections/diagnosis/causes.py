@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.elections.events import UnusualLine
@@ -138,6 +138,12 @@ class ElectionDiagnosis:
     def label(self) -> str:
         """A few words for a table or a count, such as ``slow disk``."""
         return self.certain_cause.label
+
+    def with_downtime(self, seconds: float) -> ElectionDiagnosis:
+        """Return the diagnosis of a write downtime with the length that is reported for it."""
+        kept_leading = self.symptom(SymptomKind.KEPT_LEADING)
+        evidence = (replace(seen, value=round(seconds, 3)) if seen is kept_leading else seen for seen in self.evidence)
+        return replace(self, evidence=tuple(evidence))
 
     def symptom(self, *kinds: SymptomKind) -> Symptom | None:
         return next((symptom for symptom in self.evidence if symptom.kind in kinds), None)

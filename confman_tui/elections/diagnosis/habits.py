@@ -14,6 +14,8 @@ class SystemHabits:
     is_known: bool = True
     disk_may_silence: bool = False
     """Whether a hanging disk may stop the responses to polls too."""
+    is_defragmented: bool = False
+    """Whether operators defragment a running node, which stops them too."""
     applies_wait_for_disk: bool = False
     """Whether a hanging disk shows as a long apply, and not as a long fsync."""
     always_pre_votes: bool = False
@@ -30,7 +32,7 @@ _HABITS = {
     "confman": SystemHabits(
         transfers=False, applies_wait_for_disk=True, always_pre_votes=True, falls_silent_without_quorum=True
     ),
-    "etcd": SystemHabits(disk_may_silence=True),
+    "etcd": SystemHabits(disk_may_silence=True, is_defragmented=True),
     "consul": SystemHabits(may_remove_dead_members=True),
     "vault": SystemHabits(may_resign=True, may_remove_dead_members=True, step_down_silence_s=1.5),
 }

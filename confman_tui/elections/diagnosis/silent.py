@@ -86,6 +86,8 @@ def _of_running_leader(
         causes.append(Cause.SLOW_DISK)
     if seen[1].kind is not SymptomKind.SERVED_METRICS and course.deposed_s < inf:
         causes.append(Cause.LEADER_CUT_OFF)
+    if course.habits.is_defragmented and course.deposed_s == inf:
+        causes.append(Cause.DEFRAGMENTATION)
     return usual_causes(seen, causes, strain)
 
 

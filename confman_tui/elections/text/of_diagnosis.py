@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import name_list, time_of_day
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
@@ -18,7 +19,7 @@ _USUAL_CAUSES = {
     Cause.LINKS: "bad links",
     Cause.SLOW_DISK: "a slow disk",
     Cause.DISK_ERROR: "the failing disk",
-    Cause.DEFRAGMENTATION: "the defragmentation",
+    Cause.DEFRAGMENTATION: "a defragmentation",
     Cause.RETURNING_MEMBER: "a member that returns with a higher term",
     Cause.TRANSFER: "a handover",
     Cause.NO_QUORUM: "too few voters",
@@ -139,7 +140,7 @@ def unusual_lines_text(diagnosis: ElectionDiagnosis | None, name_of: NodeNames) 
     """Return a sentence; empty without such lines."""
     if diagnosis is None or not diagnosis.unusual_lines:
         return ""
-    texts = dict.fromkeys(unusual_line_text(line, name_of) for line in diagnosis.unusual_lines)
+    texts = dict.fromkeys(one_line(unusual_line_text(line, name_of)) for line in diagnosis.unusual_lines)
     return f"Unusual: {'; '.join(texts).removesuffix('.')}."
 
 

@@ -18,13 +18,15 @@ _TEXTS = {
 }
 
 
-def trait_text(trait: ElectionTrait, count: int, total: int, name_of: NodeNames) -> str:
-    what = _TEXTS[trait.kind].format(node=name_of(trait.node), cause=trait.cause and trait.cause.label)
+def trait_text(trait: ElectionTrait, node_name: str, count: int, total: int) -> str:
+    what = _TEXTS[trait.kind].format(node=node_name, cause=trait.cause and trait.cause.label)
     return f"{what} in {count:,} of {total:,}"
 
 
 def shared_text(elections: Iterable[Election], name_of: NodeNames) -> str:
     """Return a sentence on the unplanned elections; empty if they are few, or share nothing."""
     counted = unplanned(elections)
-    shared = shared_trait(counted)
-    return "" if shared is None else f"In common: {trait_text(*shared, len(counted), name_of)} elections."
+    if (shared := shared_trait(counted)) is None:
+        return ""
+    trait, count = shared
+    return f"In common: {trait_text(trait, name_of(trait.node), count, len(counted))} elections."

@@ -23,13 +23,8 @@ from confman_tui.observer.logs.new_messages import NewMessages
 _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
 """Also an ID in hex, and a duration with its unit."""
 _MESSAGE_ID_BYTES = 6
-_POSSIBLE_CAUSES = (
-    ElectionEventKind.DISK_ERROR,
-    ElectionEventKind.SLOW_FSYNC,
-    ElectionEventKind.DEFRAGMENTATION,
-    ElectionEventKind.SNAPSHOT,
-)
-"""The lines of all other events are an election's own steps."""
+_POSSIBLE_CAUSES = (ElectionEventKind.DISK_ERROR, ElectionEventKind.SLOW_FSYNC, ElectionEventKind.DEFRAGMENTATION)
+"""The lines of all other events are an election's own steps, or routine like a snapshot."""
 
 
 class FollowedLog(Protocol):

@@ -23,9 +23,10 @@ _PATTERN_WORDS = 6
 _LOGFMT_MESSAGE = re.compile(r'(?:time|ts|level)=.*? msg="([^"]*)"')
 _QUOTED = re.compile(r""""[^"]*"|'[^']*'""")
 _PLAIN_WORD = re.compile(r"(?<!\S)[^\W\d_]+(?=[:;,.!]*(?:\s|$))")
-_OF_ANY_ELECTION = re.compile(
+_TELLS_NOTHING = re.compile(
+    # what any election or snapshot brings
     r"(?i)\belect(?:ion|ed)|vote\b|\bat term \d|\[term:? \d|\b(?:no|not|lost|new) (?:the |a |cluster )?leader"
-    r"|leader(?:ship)? (?:lost|changed)"
+    r"|leader(?:ship)? (?:lost|changed)|^Triggering snapshot"
     # what becomes of requests that wait
     r"|context canceled|^request stats|/health |ReadIndex|read index|^trace\[|^Read barrier failed"
     r"|failed Raft replication|: Replication failed"
@@ -61,7 +62,7 @@ class NewMessages:
         if first.may_be_old or now - self._followed_since[first.node] < LEARNING_S:
             return
         text = _text_of(message)
-        if (first.level is LogLevel.FATAL or not _OF_ANY_ELECTION.search(text)) and self._has_room_for(first, now):
+        if (first.level is LogLevel.FATAL or not _TELLS_NOTHING.search(text)) and self._has_room_for(first, now):
             level = first.level.name.lower()
             line = UnusualLine(round(first.at, 6), first.node, level, hide(text)[:MAX_EVENT_LINE_CHARS])
             self._found.append(NewMessage(line, pattern, previous_at))

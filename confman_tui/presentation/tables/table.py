@@ -47,7 +47,7 @@ class Table:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "title", one_line(self.title))
-        object.__setattr__(self, "rows", [tuple(one_line(cell, 400) for cell in row) for row in self.rows])
+        object.__setattr__(self, "rows", [tuple(one_line(cell, 1200) for cell in row) for row in self.rows])
         object.__setattr__(self, "notes", [one_line(note, 600) for note in self.notes if note])
 
     def __bool__(self) -> bool:

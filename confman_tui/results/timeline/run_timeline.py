@@ -245,7 +245,7 @@ class RunTimeline:
         middle = outage.start + outage.seconds / 2
         for event in reversed(self._downtime_diagnoses):
             if event.window.start <= middle <= (event.window.end or middle):
-                return replace(outage, diagnosis=event.diagnosis)
+                return replace(outage, diagnosis=event.diagnosis.with_downtime(outage.seconds))
         return outage
 
     def _with_cause(self, outage: Outage, window: WriteWindow) -> Outage:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+import msgspec
+
 from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.restarts import restarts_finding
@@ -37,7 +39,8 @@ def watch_findings(timeline: RunTimeline, now: float, usual_election_s: float) -
         if seen.finding.kind in kinds and not seen.active and _outlasts_elections(seen, timeline):
             findings.append(Finding.of_statement(EXIT_OK, _quote(seen)))
     if (frequent := frequent_elections(timeline.elections)) is not None:
-        findings.append(Finding.of_statement(EXIT_OK, frequent))
+        name = "".join(map(timeline.node_names, frequent.nodes))
+        findings.append(Finding.of_statement(EXIT_OK, msgspec.structs.replace(frequent, subject=name)))
     return findings
 
 

@@ -30,7 +30,7 @@ def stale_leader():
     seen.poll(2, C, "follower", 3, B)
     records = ElectionRecords(seen.sources)
     election = records.of_finished(seen.election(0.05), ())
-    assert election.diagnosis.causes == ("leader_cut_off", "slow_disk")
+    assert election.diagnosis.causes == ("leader_cut_off", "slow_disk", "other")
     return seen, records, election
 
 
@@ -63,7 +63,7 @@ def test_downtime_without_an_election_is_diagnosed_once_its_metrics_can_have_com
     records = ElectionRecords(seen.sources)
     window = WriteWindow(ORIGIN, ORIGIN + 10, 0.0, reason=DowntimeReason(DowntimeKind.SLOW, timeout_s=2.0))
     assert records.updates([], None, [window], ORIGIN + 10.2) == []
-    seen.scrape(10.5, A, applies=Durations(1, 10_000.0, 10_000.0, 10_000.0))
+    seen.scrape(10.5, A, flushes=Durations(1, 10_000.0, 10_000.0, 10_000.0))
     (update,) = records.updates([], None, [window], ORIGIN + 12)
     assert (update.diagnosis.causes, update.diagnosis.node) == (("slow_disk",), A)
     assert "--request-timeout" not in log_line_of(update, NAMES, (), ORIGIN + 12).text
