@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.elections.diagnosis.causes import DiagnosedCause
+from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis, Symptom, SymptomKind
 from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.evidence.recorded import Quantity, Standing
@@ -378,3 +378,9 @@ def test_any_evidence_has_a_diagnosis_that_can_be_worded(polls, system, logged, 
     assert diagnosis.only_cause is not DiagnosedCause.OVERLOAD
     words = diagnosis_text(diagnosis, str) + evidence_text(diagnosis, str) + advice_text(diagnosis, has_logs=False)
     assert not any(word in words for word in ("None", "inf ", "{"))
+
+
+def test_a_diagnosis_gives_a_write_downtime_the_length_that_is_reported():
+    seen = (Symptom(SymptomKind.KEPT_LEADING, "a", 11.8), Symptom(SymptomKind.SLOW_FSYNC, "a", 4.0))
+    diagnosis = ElectionDiagnosis((DiagnosedCause.SLOW_DISK,), "a", seen).with_downtime(12.0)
+    assert [symptom.value for symptom in diagnosis.evidence] == [12.0, 4.0]

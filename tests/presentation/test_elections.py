@@ -147,4 +147,5 @@ def test_what_holds_for_all_elections_is_said_once_below_their_table():
     first = plain_election()
     first = replace(first, context=replace(first.context, election_timeout_ms=(1000, 3000)))
     notes = " ".join(elections_section([first, replace(first, origin=first.origin + 9)], NO_NAMES).table.notes)
-    assert notes.count("1000–3000 ms") == notes.count("try a shorter election timeout") == 1
+    assert notes.count("1000–3000 ms") == 1
+    assert "shorter" not in notes, "an ordinary kill needs no advice"

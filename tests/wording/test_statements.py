@@ -9,6 +9,8 @@ import pytest
 
 import confman_tui
 from confman_tui import docs
+from confman_tui.checks.observed import ClusterNotObserved
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note, SavedStatement
@@ -26,6 +28,9 @@ REWORDED = {
     "1 lost and 0 doubled updates": "1 lost update",
     "0 lost and 1 doubled updates": "1 doubled update",
     ", 0 conflicts, 0 indeterminate": "",
+    "a leadership transfer: the command probably sends SIGTERM, and": (
+        "a successor at once: if the command sends SIGTERM,"
+    ),
 }
 
 
@@ -77,3 +82,10 @@ def test_an_unknown_or_damaged_statement_keeps_its_text_and_its_data(saved):
 
 def test_a_field_of_a_later_version_is_ignored():
     assert Halted.read(SavedStatement("halted", values={"rounds": 1, "of": 2, "new": 3})) == Halted(rounds=1, of=2)
+
+
+@pytest.mark.parametrize("cause", Blindness)
+def test_advice_names_this_machine_only_if_its_polls_were_not_sent(cause):
+    statement = ClusterNotObserved(5.0, 10.0, cause.text, cause=cause)
+    advice = WORDINGS[statement.kind]().advice_on(statement, AdviceContext())
+    assert ("machine" in advice.text) == (cause is Blindness.NOT_POLLED)

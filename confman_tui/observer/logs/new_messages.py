@@ -11,6 +11,7 @@ from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import LogLevel, is_stack_frame, message_of
 from confman_tui.elections.events import NewMessage, UnusualLine
 from confman_tui.elections.raft_logs.reader import MAX_EVENT_LINE_CHARS
+from confman_tui.systems.builtin.confman import FAILED_REQUEST_LOG_PATTERN
 
 LEARNING_S = 2.0
 """In a log that has only just been joined, every message is new."""
@@ -28,8 +29,8 @@ _TELLS_NOTHING = re.compile(
     r"(?i)\belect(?:ion|ed)|vote\b|\bat term \d|\[term:? \d|\b(?:no|not|lost|new) (?:the |a |cluster )?leader"
     r"|leader(?:ship)? (?:lost|changed)|^Triggering snapshot"
     # what becomes of requests that wait
-    r"|context canceled|^request stats|/health |ReadIndex|read index|^trace\[|^Read barrier failed"
-    r"|failed Raft replication|: Replication failed"
+    r"|context canceled|^request stats|/health |ReadIndex|read index|^trace\["
+    f"|{FAILED_REQUEST_LOG_PATTERN}"
 )
 
 

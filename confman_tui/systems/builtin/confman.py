@@ -57,6 +57,8 @@ _MEANING_BY_PROBLEM_TITLE: Final = {
     # it may be committed later: when the followers are back
     "Replication failed": (Meaning.NOT_REPLICATED, False),
 }
+FAILED_REQUEST_LOG_PATTERN: Final = r"^Read barrier failed|failed Raft replication|: Replication failed"
+"""What a node logs about requests that waited for Raft in vain, whatever held them up."""
 
 
 class Confman:

@@ -29,10 +29,15 @@ def states(election):
 def test_each_node_and_the_writes_have_a_lane():
     assert states(plain_election()) == {
         "old": ["leader", "down"],
-        "winner": ["has not noticed yet", "candidate", "leader"],
-        "other": ["has not noticed yet", "no leader", "follower"],
+        "winner": ["follower", "has not noticed yet", "candidate", "leader"],
+        "other": ["follower", "has not noticed yet", "no leader", "follower"],
         "writes": ["writes succeed", "write downtime", "writes succeed"],
     }
+
+
+def test_followers_have_nothing_to_notice_before_the_fault():
+    spans = [span for lane in picture_of(plain_election()).lanes for span in lane.spans]
+    assert {span.start_s for span in spans if span.state == "has not noticed yet"} == {0.0}
 
 
 def test_without_events_only_the_two_leaders_are_known():
@@ -92,15 +97,16 @@ def test_downtime_that_began_long_before_fills_the_start_of_the_lane():
     [
         ({}, "old → winner · term 6 → 7 · write downtime 1.44 ± 0.02 s"),
         ({**NO_WRITES_TRIED, "term_before": None, "term_after": None}, "old → winner · serving after 1.50 s"),
-        (
-            {**NO_WRITES_TRIED, "new_leader": OLD, "term_after": 6},
-            "old is still the leader · term 6 · serving after 1.50 s",
-        ),
         (NO_WINNER, "old → no winner · term 6"),
     ],
 )
 def test_the_title_has_only_what_is_known(changes, title):
     assert " · ".join(picture_of(plain_election(**changes)).title_parts) == f"Election 1 of 2 · {title}"
+
+
+def test_a_leader_that_stayed_in_its_term_is_not_titled_an_election():
+    title = " · ".join(picture_of(plain_election(**NO_WRITES_TRIED, new_leader=OLD, term_after=6)).title_parts)
+    assert title == "Leader stall 1 of 2 · old is still the leader · term 6 · serving after 1.50 s"
 
 
 def test_an_ongoing_election_is_drawn_until_now():

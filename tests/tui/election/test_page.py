@@ -102,7 +102,7 @@ def test_a_crowded_election_fits_and_loses_nothing(width, height):
         assert text.count(expected) == 1, expected
     for expected in (
         "node-9",
-        "did not hear of its successor",
+        "node-3 did not hear of its successor",
         "a faster disk",
         "client stall 7.00 s",
         "90 %",
