@@ -7,8 +7,7 @@ import pytest
 
 from confman_tui.cluster.states import FactKind, NodeState
 from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.wording.advice import all_advice
-from tests.support.reference import advice, fields, flags, samples
+from tests.support.reference import fields, flags, samples
 from tests.support.reference.blocks import MANUAL, blocks_of
 
 
@@ -21,12 +20,6 @@ def made(tmp_path_factory):
 def test_flags_and_threshold_metrics_are_current(page):
     text = page.read_text(encoding="utf-8")
     assert text == flags.updated(text)
-
-
-def test_troubleshooting_has_all_advice_as_results_give_it():
-    text = advice.PAGE.read_text(encoding="utf-8")
-    assert text == advice.updated(text)
-    assert [given for given in all_advice() if given.text[1:].replace("`", "") not in text.replace("`", "")] == []
 
 
 def test_every_group_of_flags_has_its_table():

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
+import tomllib
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
 FOLDER = Path(__file__).parent
 INDEX, GLOSSARY = "index", "glossary"
+ALIASES_FILE = "aliases.toml"
 _LINK = re.compile(r"\[([^]]+)\]\((?:([a-z-]+)\.md)?(?:#([\w-]+))?\)")
 """A link within the manual: its text, its topic unless that is the same page, and its section's anchor."""
 _COUNT_OR_UNIT = re.compile(r"(?<!\S)[\d,]+ (?!%)|,? (?:in )?(?:ms|s|mb|b|req/s)$|(?<=[a-z]),? %$")
@@ -28,20 +30,22 @@ _TERM_IN_PHRASE = (
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """A line of the glossary, and the section of the manual that says more."""
+    """A line of the glossary or a pointer for an alias, and the section of the manual that says more."""
 
     terms: str
     text: str
     topic: str
     anchor: str
     """Empty for the top of the page."""
+    is_pointer: bool = False
+    """Whether ``text`` only names the page, because the section itself explains the word."""
 
     def __str__(self) -> str:
         return f"{self.terms}: {self.text}"
 
 
 def explain(word: str) -> Explanation | None:
-    """Return the glossary's line on a tile, column, warning or verdict. Case, hyphens, the plural, a leading count
+    """Return the explanation of a tile, column, warning or verdict. Case, hyphens, the plural, a leading count
     (``3 lost writes``) and a trailing unit (``p99 ms``) don't matter, nor do the nodes or runs that it names."""
     if line := _glossary(FOLDER).get(_glossary_key(word)):
         return line
@@ -64,6 +68,21 @@ def _glossary(folder: Path) -> dict[str, Explanation]:
         if link := _LINK.search(meaning):
             line = Explanation(terms, without_links(meaning).replace("`", ""), link[2], link[3] or "")
             found |= dict.fromkeys(map(_glossary_key, terms.split(", ")), line)
+    return _aliases(folder / ALIASES_FILE, found) | found
+
+
+def _aliases(path: Path, glossary: dict[str, Explanation]) -> dict[str, Explanation]:
+    """Return the explanation of each alias: the line of its term, or a pointer to its section."""
+    if not path.exists():
+        return {}
+    aliases = tomllib.loads(path.read_text(encoding="utf-8"))
+    found: dict[str, Explanation] = {}
+    for term, words in aliases["terms"].items():
+        found |= dict.fromkeys(map(_glossary_key, words), glossary[_glossary_key(term)])
+    for section, words in aliases["sections"].items():
+        topic, _, anchor = section.partition("#")
+        for word in words:
+            found[_glossary_key(word)] = Explanation(word, f"See docs {topic}.", topic, anchor, is_pointer=True)
     return found
 
 

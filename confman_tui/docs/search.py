@@ -93,7 +93,8 @@ def search(query: str) -> list[ManualSection]:
         found.setdefault(section, replace(section, matching_line=_mentions(section, parts[0])[0], excerpt_of=parts))
     ranked = list(found.values())
     if line and ranked and not titled:
-        ranked[0] = replace(ranked[0], explanation=str(line))
+        explanation = f'{line.terms}: see "{ranked[0].heading}".' if line.is_pointer else str(line)
+        ranked[0] = replace(ranked[0], explanation=explanation)
     return ranked
 
 

@@ -23,13 +23,13 @@ REMOVE_THE_CAUSE = "remove the cause that it names, and run it again"
 
 @dataclass(frozen=True, slots=True)
 class Advice:
-    """What to do about one cause of a warning. Each is a row in the manual's troubleshooting page."""
+    """What to do about one cause of a warning."""
 
     label: str
-    """The warning's term in the glossary."""
+    """The word by which ``confman-tui docs`` finds the warning."""
     text: str
     when: str = ""
-    """The cause, for the manual; empty if the advice holds for the label in general."""
+    """The cause; empty if the advice holds for the label in general."""
     on_own_cluster: str = ""
     """Replaces ``text`` for a demo or launched cluster."""
     follows_from_fault: bool = False

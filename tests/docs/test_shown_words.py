@@ -1,4 +1,4 @@
-"""`docs WORD` explains every word that a result shows. The words come from the code, so a new one needs its line."""
+"""`docs WORD` explains every word that a result shows. The words come from the code, so a new one needs an alias."""
 
 import pytest
 

@@ -4,9 +4,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.support.reference import advice, fields, flags, samples
+from tests.support.reference import fields, flags, samples
 
-advice.PAGE.write_text(advice.updated(advice.PAGE.read_text(encoding="utf-8")), encoding="utf-8")
 with tempfile.TemporaryDirectory() as scratch:
     written = fields.collect([*samples.made(Path(scratch, "made")), *samples.of_real_runs(Path(scratch, "real"))])
 for page in flags.PAGES:
