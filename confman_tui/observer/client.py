@@ -47,13 +47,17 @@ from confman_tui.observer.messages import (
 from confman_tui.workloads.probe import idle_key, key_prefix
 
 OBSERVER_MODULE = "confman_tui.observer.process"
-START_TIMEOUT_S = 20.0
-"""How long the process may take to start: importing its packages takes seconds on a busy machine."""
+START_TIMEOUT_S = 120.0
+"""After this long, a starting process counts as hung. Its imports can take tens of seconds on a busy machine."""
 PROBE_STOP_TIMEOUT_S = 4.0
 """Slightly more than the deadline of a probe write."""
 REGISTERS_STOP_TIMEOUT_S = 3.0
 EXIT_TIMEOUT_S = 1.0
 MIN_RESTART_INTERVAL_S = 3.0
+
+
+class ObserverStartError(ClusterError):
+    """The polling process did not start, which says nothing about the cluster."""
 
 
 class Observer:
@@ -139,7 +143,7 @@ class Observer:
             if self._process_ended.is_set() and not self._crash_error and self._process is not None:
                 why = self._process.exit_status_text()
             await self.stop()
-            raise ClusterError(f"the polling process did not begin: {why}")
+            raise ObserverStartError(f"the polling process did not begin: {why}")
         self._began = True
 
     def _spawn(self) -> None:
@@ -153,7 +157,7 @@ class Observer:
         try:
             process = self._start_child(OBSERVER_MODULE, inherit=(write_times,))
         except OSError as error:
-            raise ClusterError(f"the polling process can't be started: {error.strerror}") from None
+            raise ObserverStartError(f"the polling process can't be started: {error.strerror}") from None
         ended = self._process_ended = asyncio.Event()
         self._process = process
         self._pipe = process.message_pipe(

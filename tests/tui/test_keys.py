@@ -1,5 +1,6 @@
 """Every key and every click does what it says, or says why not."""
 
+import base64
 import re
 from dataclasses import replace
 
@@ -473,12 +474,15 @@ async def test_the_log_is_filtered_scrolled_and_copied(tmp_path):
 
 async def test_copy_sends_osc_52(tmp_path):
     async with open_screen(tmp_path) as board:
+        await board.emit(NoticeGiven(Level.WARNING, "the line to copy", board.clock.now))
+        await board.drawn()
         sent: list[str] = []
         driver = board.app._driver
         assert driver is not None
         driver.write = sent.append  # type: ignore[method-assign, assignment]
         await board.press("c")
-        assert any(text.startswith("\x1b]52;c;") for text in sent)
+        (copied,) = re.findall("\x1b]52;c;(.*?)\a", "".join(sent))
+        assert re.fullmatch(r"[\d:.]+ ▲ the line to copy", base64.b64decode(copied).decode())
 
 
 async def test_f2_saves_a_picture_and_says_where(tmp_path):

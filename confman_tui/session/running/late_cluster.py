@@ -10,6 +10,7 @@ from contextlib import suppress
 
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.errors import ClusterError, ConfmanTuiError
+from confman_tui.observer.client import ObserverStartError
 from confman_tui.session.cluster_access.connect_errors import LeaderNotSeenError, SearchStoppedError
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.running.activities import Activity, ActivityRunner
@@ -45,7 +46,7 @@ async def _retry_until_open(session: Session, activities: ActivityRunner, connec
         error = activities.connect_error
         if not isinstance(error, ClusterError) or isinstance(error, SearchStoppedError) or session.uses_local_cluster:
             continue
-        if session.connection is None:
+        if session.connection is None or isinstance(error, ObserverStartError):
             await _wait_until_identified(session, is_still_offline)
         else:
             await _wait_for_new_signs(session, is_still_offline, saw_none=isinstance(error, LeaderNotSeenError))
@@ -54,7 +55,8 @@ async def _retry_until_open(session: Session, activities: ActivityRunner, connec
 
 
 async def _wait_until_identified(session: Session, is_still_offline: Callable[[], bool]) -> None:
-    """Nothing polls endpoints of an unknown system, such as a load balancer without nodes behind it."""
+    """Search for a cluster that nothing polls: the polling process did not start, or the system is unknown, as behind
+    a load balancer without nodes."""
     await asyncio.sleep(_SEARCH_EVERY_S)
     while is_still_offline():
         with suppress(ConfmanTuiError):

@@ -6,12 +6,14 @@ from types import SimpleNamespace
 
 import pytest
 
+from confman_tui.observer.client import START_TIMEOUT_S
 from confman_tui.session.events import Phase, PhaseChanged, TimeNotObserved
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.late_cluster import connect_when_cluster_appears
 from tests.support.recording_nodes import NODES
 from tests.support.session_events import RecordedEvents
+from tests.support.simulation import connection
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command, settings_of, simulated_session
 
@@ -24,7 +26,7 @@ OWN_NODES = SimpleNamespace(urls=NODES)
 async def dashboard(line="--wait 2s"):
     recorded = RecordedEvents()
     session = simulated_session(settings_of(line, OWN_NODES), recorded, None, interactive=True)
-    connect = Activity("finding the cluster", open_cluster, prepares_data=True)
+    connect = Activity("finding the cluster", open_cluster, prepares_data=True, allowed_in_watch=True)
     activities = ActivityRunner(session, connect)
     task = asyncio.create_task(connect_when_cluster_appears(session, activities, connect))
     try:
@@ -84,3 +86,21 @@ async def test_with_nothing_on_the_default_ports_the_last_line_says_how_to_start
     advice = "cluster.sh start), name other nodes with --nodes, or try --demo"
     assert (advice in ended.stderr.splitlines()[-1]) == is_advised
     assert not (is_advised and "tunnels" in ended.stderr)
+
+
+@pytest.mark.parametrize("line", ["watch", "--wait 2s"])
+@pytest.mark.parametrize("delays_s", [[25.0], [START_TIMEOUT_S + 60, 0.0]], ids=["slow", "hangs once"])
+async def test_it_becomes_idle_although_the_polling_process_starts_late(monkeypatch, line, delays_s):
+    observe = connection.observe
+    remaining_s = iter(delays_s)
+
+    async def observe_late(*arguments):
+        await asyncio.sleep(next(remaining_s))
+        await observe(*arguments)
+
+    monkeypatch.setattr(connection, "observe", observe_late)
+    async with SimulatedCluster(), dashboard(line) as (session, recorded):
+        await asyncio.sleep(min(delays_s[0], START_TIMEOUT_S) + 12)
+        assert recorded.of(PhaseChanged)[-1].phase is Phase.IDLE
+        assert times_offline(recorded) == len(delays_s) - 1
+        assert session.cluster.monitor.view.leader == NODES[0]
