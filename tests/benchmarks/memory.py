@@ -24,6 +24,7 @@ import random
 import subprocess
 import sys
 import tempfile
+from array import array
 from collections.abc import AsyncGenerator, Callable
 from concurrent.futures import Future
 from pathlib import Path
@@ -137,7 +138,7 @@ class FedEngine:
         clock, begun = self._clock, self._clock.now
         fire, files, shared, recorder, totals = self._record(plan, history)
         chance = random.Random(7)
-        latencies = [min(60_000.0, chance.lognormvariate(1.0, 0.7)) for _ in range(200_003)]
+        latencies = array("d", (min(60_000.0, chance.lognormvariate(1.0, 0.7)) for _ in range(200_003)))
         step, number = 1.0 / self._rate, 0
         for second in range(self._seconds):
             for index in range(self._rate):
@@ -257,13 +258,15 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     """Run through the hour; what it needed, in MB."""
     from confman_tui.checks.durability.verification import verify
     from confman_tui.headless import Printer
+    from confman_tui.presentation.building.command_pages import command_pages
+    from confman_tui.presentation.renderers.plain_text import render_text
+    from confman_tui.results.command import CommandResult
     from confman_tui.session.cluster_access.connection import ClusterConnection
     from confman_tui.session.cluster_access.identify import IdentifiedCluster
     from confman_tui.session.events import ScenarioStarted
     from confman_tui.session.saving.run_recorder import ScenarioRun
     from confman_tui.settings import resolve
     from confman_tui.storage.files.summary import json_document
-    from tests.support.pages import in_pipe
 
     clock = Time()
     used: dict[str, Any] = {"kind": kind}
@@ -299,11 +302,12 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         save_history(Path(folder), RunHistory(log))
         result = run.save(run.build_result(verification, ()))
         json.dumps(json_document(cluster.summary(), "small", [result]))
-        in_pipe(result)
+        render_text(command_pages(CommandResult((result,))))
         await cluster.client.aclose()
         await monitor.stop()
         cluster.dataset.claim.close()
     used["peak"] = peak_mb()
+    assert "textual" not in sys.modules, "a headless run does not load it"
     return used
 
 

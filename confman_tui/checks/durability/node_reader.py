@@ -135,20 +135,21 @@ class NodeReader:
         self, key_slice: KeySlice, node: str, keys: Collection[str], digests: dict[str, int]
     ) -> set[str]:
         """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
-        absent = set(keys)
+        # Maps to our own string of each key: those of every node's listing would take a quarter of a slice's memory.
+        absent = {key: key for key in keys}
         found = 0
         async with aclosing(self._client.each_entry(node, key_slice.namespace)) as entries:
             async for entry in entries:
-                if entry.key not in absent:
+                key = absent.pop(entry.key, None)
+                if key is None:
                     continue
-                absent.discard(entry.key)
-                digests[entry.key] = key_slice.digest_of(entry.value)
+                digests[key] = key_slice.digest_of(entry.value)
                 found += 1
                 if found % KEYS_PER_PROGRESS_REPORT == 0:
                     if self._stop.is_set():
                         raise _ReadAbortedError
                     self._report_progress(node, found)
-        return absent
+        return set(absent)
 
     async def _read_key_by_key(
         self, key_slice: KeySlice, node: str, keys: Iterator[str], digests: dict[str, int]
