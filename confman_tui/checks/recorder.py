@@ -24,7 +24,8 @@ _SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
 _LOGGED_WRITES = WRITES - {Kind.PROBE}
 _MAX_SLOW_WRITES = 10_000
 MAX_DEFERRED_OPERATIONS = 50_000
-"""How many operations may wait to be packed into the log. They take 14 MB, and are packed after the run."""
+"""How many operations may wait to be packed into the log. They take 14 MB, and are packed after the run, so
+that packing takes no time from a short run's load."""
 
 
 class HistoryRecorder:

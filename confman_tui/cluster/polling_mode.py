@@ -2,7 +2,7 @@
 
 Polls and probe writes take capacity from the load, so normally polls are few and there is no probe during a run. Any
 sign of trouble starts fast mode: polls and probe writes every 50 ms, until writes succeed and all nodes have agreed for
-3 s.
+3 s. Even a few probe writes a second cost a real Confman much of its read throughput.
 """
 
 from __future__ import annotations

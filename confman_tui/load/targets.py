@@ -21,7 +21,8 @@ class Targets:
     last_leader: str | None = None
     """The last known leader, which writers keep trying while no leader is known."""
     nodes: tuple[str, ...] = ()
-    """Every node, in the order in which users are assigned to them, beginning with the configured endpoint."""
+    """Every node, in the order in which users are assigned to them, beginning with the configured endpoint. So a
+    single reader always uses the same node: Confman serves it faster from a follower than from the leader."""
     others: dict[str, str] = field(default_factory=dict)
     """Maps each alternative address that appears in redirects to its node in ``nodes``."""
     balancers: tuple[str, ...] = ()

@@ -159,7 +159,7 @@ class ConfmanUser(FastHttpUser):
             self.shared.load_begun.wait()
         while self.number < numbers.limit and not locust_hacks.is_stopping(self):
             self.one_request()
-            gevent.sleep(self.wait_time())
+            gevent.sleep(self.wait_time())  # also for 0 s: without that yield, requests/s fall and the p99 rises
         raise StopUser
 
     @task

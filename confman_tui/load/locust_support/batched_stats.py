@@ -1,4 +1,4 @@
-"""Locust's request statistics, counted in batches."""
+"""Locust's request statistics, counted in batches, which takes far fewer instructions per request."""
 
 from __future__ import annotations
 

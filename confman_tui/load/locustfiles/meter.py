@@ -1,5 +1,5 @@
 """Counts the requests of a locustfile's users, in a worker, with limits on distinct names and texts. Locust's own
-statistics, which have no such limits, are left alone."""
+statistics, which have no such limits, are left alone and not batched: the file may read them at any time."""
 
 from __future__ import annotations
 
