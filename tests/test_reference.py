@@ -41,6 +41,8 @@ def test_every_field_of_the_model_is_described(made):
     [
         ("result", {"scenarios": [{"elections": [{"new": None}]}]}, "election: new"),
         ("scenario", {"operations": {"txn": {"rps": 1}}}, "scenario: operations.txn"),
+        ("scenario", {"new": [{"inner": 1}]}, "scenario: new[].inner"),
+        ("scenario", {"new": {}}, "scenario: new"),
         ("finding", {"metrics": {"new": 1}}, "check metrics: new"),
         ("elections.csv", ["origin", "new"], "elections.csv: new"),
         ("new.csv", ["at"], "new.csv: at"),

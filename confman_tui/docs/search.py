@@ -15,6 +15,9 @@ from confman_tui.core.errors import UsageError
 
 _HEADING = re.compile(r"(#+) (.+)")
 _FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
+_SHORTENED_FIELD = re.compile(r"`(\w[^` ]*)\.\w+`, `(?=\.)")
+_EMPHASIS = re.compile(r"(?<!\.)\*|\*(?!\.)")
+"""Any asterisk but that of a field such as ``operations.*.rps``."""
 _COMMANDS_PAGE, _FLAGS_PAGE = "commands", "settings"
 _REFERENCE_PAGES = frozenset({"formats", _FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})
 """Pages of lists, which mention most words without explaining them."""
@@ -145,13 +148,23 @@ def _mentions(section: ManualSection, words: str) -> list[str]:
     text = _running_text(section.lines)
     if words not in text.lower():
         return []
-    pattern = r"(?<![\w-])" + re.escape(words) + (r"(?![\w-])" if words.startswith("-") else "")
+    start = "" if words.startswith(".") else r"(?<![\w-])"
+    pattern = start + re.escape(words) + (r"(?![\w-])" if words.startswith("-") else "")
     return [text[max(0, found.start() - 20) : found.end() + 80] for found in re.finditer(pattern, text, re.IGNORECASE)]
 
 
 @cache
 def _running_text(lines: tuple[str, ...]) -> str:
-    return " ".join(docs.without_links(" ".join(lines)).replace("`", "").replace("*", "").split())
+    text = _EMPHASIS.sub("", " ".join(map(_with_full_paths, lines)))
+    return " ".join(docs.without_links(text).replace("`", "").split())
+
+
+def _with_full_paths(line: str) -> str:
+    """Write out the fields that a table's row shortens: after ``a.b``, ``.c`` stands for ``a.c``."""
+    replaced = 1
+    while replaced:
+        line, replaced = _SHORTENED_FIELD.subn(r"\g<0>\1", line)
+    return line
 
 
 def _rows(section: ManualSection) -> Iterator[tuple[str, str]]:
@@ -209,5 +222,5 @@ def _without_other_rows(section: ManualSection) -> Iterator[str]:
     words = section.excerpt_of if _is_reference(section) else ()
     for line, following in pairwise((*section.lines, "")):
         is_row = line.startswith("| ") and not following.startswith("|-")
-        if not (words and is_row) or any(word in line.lower() for word in words):
+        if not (words and is_row) or any(word in _with_full_paths(line).lower() for word in words):
             yield line

@@ -75,6 +75,12 @@ def test_a_field_gets_only_its_rows_of_the_schema(capsys):
     assert all("schema_version" in row for row in rows)
 
 
+@pytest.mark.parametrize(("path", "shown"), [("knee.p99_us", "`knee.value`"), ("repeated.*.mad", "`.mad`")])
+def test_a_field_that_its_row_shortens_is_found_by_its_whole_path(capsys, path, shown):
+    assert cli.main(["docs", path]) == 0
+    assert shown in capsys.readouterr().out
+
+
 def test_a_misspelled_heading_gets_a_suggestion(capsys):
     assert cli.main(["docs", "durabilty"]) == 2
     assert "did you mean durability?" in capsys.readouterr().err

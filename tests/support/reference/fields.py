@@ -1,7 +1,8 @@
 """The tables of JSON fields and CSV columns.
 
 A row may name several fields, with ``.b`` short for ``a.b`` after another field of ``a``. A description that begins
-with "As in" and a link to another table counts only for the fields that this table describes.
+with "As in" and a link to another table counts only for the fields that this table describes. An object needs no
+row of its own if its fields have theirs, since ``a[].b`` says that ``a`` is an array of objects.
 """
 
 import re
@@ -231,6 +232,12 @@ def _original(name: str, path: str, described: dict[str, dict[str, str]]) -> tup
     return other, path if other != name and path in described.get(other, ()) else path.rpartition(".")[2]
 
 
+def _is_implied(path: str, paths: dict[str, Field]) -> bool:
+    """Return whether the field only holds other fields of its table, whose paths show its name and type."""
+    has_fields = any(other.startswith((f"{path}.", f"{path}[].")) for other in paths)
+    return has_fields and paths[path].types <= {"object", "array of object"}
+
+
 def undocumented(written: Written) -> list[str]:
     """What is written but has no description."""
     described, missing = documented(), []
@@ -239,7 +246,7 @@ def undocumented(written: Written) -> list[str]:
         for path, found in paths.items():
             source, field_name = _original(own, path, described) or (own, path)
             text = described.get(source, {}).get(field_name, "")
-            if not text:
+            if not text and not _is_implied(path, paths):
                 missing.append(f"{name}: {path}")
             missing += [f"{name}: {path}.{key}" for key in sorted(found.keys) if f"`{key}`" not in text]
     return missing
@@ -262,7 +269,7 @@ def updated(text: str, written: Written) -> str:
     def rows(name: str, block: str) -> str:
         paths = written.get(name, {})
         old = [([path for path in _paths_in(row[0]) if path in paths], row[-1]) for row in rows_of(block)]
-        new = [([path], "") for path in paths if path not in described[name]]
+        new = [([path], "") for path in paths if path not in described[name] and not _is_implied(path, paths)]
         groups = [(group, text) for group, text in (*old, *new) if group]
         if name.endswith(".csv"):
             return table(("column", "meaning"), [(_cell_of(group), text) for group, text in groups])
