@@ -51,6 +51,7 @@ def flip(data, at, by):
     return data[:at] + bytes([data[at] ^ by]) + data[at + 1 :]
 
 
+@pytest.mark.heavy
 @given(values=sizes, by=flips, data=st.data())
 @settings(max_examples=150, deadline=None)
 def test_any_damaged_byte_of_a_journal_is_named(values, by, data):

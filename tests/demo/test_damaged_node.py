@@ -108,6 +108,7 @@ def test_a_snapshot_that_is_damaged_on_the_leaders_disk_is_written_anew(tmp_path
         wait_for(lambda: not lost([away], acknowledged), "it has all")
 
 
+@pytest.mark.heavy
 def test_a_damaged_majority_is_one_sentence(tmp_path):
     folder = tmp_path / "kept"
     filled_folder(folder, nodes=1, writes=3)

@@ -232,6 +232,7 @@ def test_a_read_on_a_follower_of_a_paused_leader_is_answered_in_the_end(cluster)
     assert ask(follower, "GET", PATH + "kept").status == 200
 
 
+@pytest.mark.heavy
 def test_faults_that_cannot_be_done_say_why(cluster):
     url = others(cluster, leader_of(cluster))[0]
     with pytest.raises(FaultRefusedError, match=r"not a node of the demo cluster"):
@@ -286,6 +287,7 @@ def test_five_nodes_bear_the_loss_of_two_but_not_of_three():
         assert ask(leader, "GET", PATH + "with-three").status == 200
 
 
+@pytest.mark.heavy
 def test_a_muted_leader_is_replaced_and_catches_up_once_healed(cluster):
     """It follows meanwhile only if the election is quick: a leader sends nothing to a long silent node."""
     leader = leader_of(cluster)

@@ -67,6 +67,7 @@ def test_elections_during_a_fault_of_ours_do_not_count():
     assert frequent_elections(repeated(quick_election(), 0, 10, 20), [(ORIGIN + 15, ORIGIN + 25)]) is None
 
 
+@pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
 @pytest.mark.parametrize("runs", ["--duration 16", "--duration 4 --repeat 4"])
 async def test_a_command_warns_once_whether_or_not_one_run_has_all_three(runs):

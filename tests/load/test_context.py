@@ -83,6 +83,7 @@ def values_of(kind, size, count):
     return [value_of(made.next()).encode() for _ in range(count)]
 
 
+@pytest.mark.heavy
 def test_random_values_can_be_compressed_no_further_than_base64_itself():
     """A quarter is base64's, and nothing repeats within a run."""
     whole = b"".join(values_of(PayloadKind.RANDOM, 1024, 1000))

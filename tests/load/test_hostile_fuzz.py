@@ -10,6 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from locust.env import Environment
@@ -168,6 +169,7 @@ class Ends:
         return error
 
 
+@pytest.mark.heavy
 def test_any_answer_of_a_node_is_counted_once(monkeypatch):
     monkeypatch.setattr(users, "PAUSE_S", (0.0, 0.0))
     answers: list[Said] = []

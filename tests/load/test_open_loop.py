@@ -130,6 +130,7 @@ def test_idle_users_open_no_connections(engine, server):
     assert server.control()["connections"] < 50
 
 
+@pytest.mark.heavy
 def test_repeated_runs_leak_nothing(engine, server):
     def files():
         return len(list(Path("/dev/fd").iterdir()))

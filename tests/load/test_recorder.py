@@ -160,6 +160,7 @@ def assert_counts_add_up(outcome, samples, seconds):
     assert outcome.reads_failed + outcome.writes_failed == outcome.failures
 
 
+@pytest.mark.heavy
 @given(st.lists(st.lists(requests, max_size=40), min_size=1, max_size=6), st.integers(1, 9))
 def test_the_seconds_add_up_to_the_run(seconds, tick):
     recorder, totals, context = Recorder(100.0), RunTotals(100.0), a_context()

@@ -142,6 +142,7 @@ def keys_of(book):
     return [write.key for name in book.log.namespaces for write in book.log.writes(name)]
 
 
+@pytest.mark.heavy
 async def test_it_polls_and_probes_and_the_writes_are_there(demo):
     before = now()
     async with watching(demo.urls) as watched:
@@ -188,6 +189,7 @@ async def test_a_write_of_an_earlier_run_that_is_reported_late_is_not_booked_in_
     assert keys_of(watched.book) == ["key-second"]
 
 
+@pytest.mark.heavy
 async def test_a_write_of_the_load_keeps_the_probe_quiet(demo):
     async with watching(demo.urls, probe_s=0.3) as watched:
         watched.observer.start_probe()

@@ -46,6 +46,7 @@ class LosesOneWrite:
             servers.lose(namespace, key, 2)
 
 
+@pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
 @pytest.mark.parametrize("command", ["--scenario write-1u --duration 1", "drill --rounds 1"])
 async def test_a_saved_run_and_its_check_have_the_example(command):

@@ -82,6 +82,7 @@ def test_a_scenario_without_any_success_is_exit_1(url, tmp_path):
     assert_cleaned(url)
 
 
+@pytest.mark.heavy
 def test_warnings_and_lost_tasks_are_none(url, tmp_path):
     """In Python's development mode: unclosed sockets, coroutines never awaited, deprecated calls would be reported."""
     line = [PROGRAM[0], "-X", "dev", *PROGRAM[1:], "--headless", "--nodes", url, "--duration", "500ms"]

@@ -283,6 +283,7 @@ def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not
         assert row["requests"] == written(server) > 0, "the other worker's"
 
 
+@pytest.mark.heavy
 async def test_an_interrupt_ends_the_wait_for_workers(tmp_path):
     recorded = RecordedEvents()
     with Server() as server:

@@ -115,6 +115,7 @@ def test_infinite_and_undefined_values_are_not_written():
     assert numbers.three_digits(math.inf) == "-"
 
 
+@pytest.mark.heavy
 @settings(deadline=None)
 @given(st.text())
 def test_wrapped_lines_fit(text):

@@ -251,6 +251,7 @@ def test_a_bar_has_its_width_whatever_its_share(share, width):
     assert len(text_bar(share, width)) == width
 
 
+@pytest.mark.heavy
 @given(st.dictionaries(st.integers(1, 100_000), st.floats(0, 1e6), min_size=1, max_size=12))
 def test_any_series_has_a_table_and_a_document(rates):
     series = result_samples.user_series(dict(sorted(rates.items())))

@@ -16,7 +16,7 @@ from tests.support.simulation import engine
 from tests.support.simulation.session import open_session, run_command
 from tests.support.timed_cluster import TimedCluster, all_fail, all_hang, constant, every, figures_in, one_hangs, queue
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 SERVERS = ("constant", "long tail", "queue", "hang", "outage", "fast errors")
 NETWORK_US = 10_000
 """The simulated network's share of a latency, with a new connection and a redirect."""
@@ -158,7 +158,6 @@ async def test_a_series_keeps_up_only_with_what_the_server_can_serve(rates, begi
     assert text.startswith(begins)
 
 
-@pytest.mark.heavy
 async def test_a_capacity_search_with_a_generous_limit_sustains_no_more_than_the_server_can_serve():
     async with TimedCluster(queue(50)) as cluster:
         ended = await run_command("capacity --scenario read-10u --rate 60 --step 2s --threshold 'p99<2s'", cluster)

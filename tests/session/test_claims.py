@@ -16,7 +16,7 @@ from tests.support.lying_servers import Whole
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.session import run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 WRITE = "--scenario write-1u --duration 8 --check-reads off"
 OWNERS = owner_namespace("small")

@@ -21,7 +21,7 @@ from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, run_command
 from tests.support.verdict_views import said_by_all
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 WRITE = "--scenario write-10u --check-reads off"
 

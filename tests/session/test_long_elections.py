@@ -6,7 +6,7 @@ from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 DRILL = "drill --rounds 1 --fault pause"
 SCHEDULE = "--scenario write-1u --duration 30 --faults 'kill leader @1s for 25s'"

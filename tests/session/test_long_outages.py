@@ -43,6 +43,7 @@ def words_of(result):
     return [reason.word for reason in result.verdict.reasons]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("incident", "said"),
     [
@@ -65,6 +66,7 @@ async def test_a_watch_excuses_only_a_usual_election(incident, said):
     assert [said in reason for reason in summary["reasons"]] == ([True] if said else []), summary["reasons"]
 
 
+@pytest.mark.heavy
 @simulated
 async def test_a_watch_tells_once_and_in_the_past_of_a_node_that_is_back():
     async with SimulatedCluster() as cluster:
@@ -76,6 +78,7 @@ async def test_a_watch_tells_once_and_in_the_past_of_a_node_that_is_back():
     assert "is down" not in ended.stdout
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("outage_s", "words"), [(12.0, ["long write downtime"]), (7.5, [])])
 @simulated
 async def test_a_run_warns_of_downtime_that_outlasts_a_usual_election(outage_s, words):
@@ -96,6 +99,7 @@ async def test_all_views_of_the_saved_run_have_the_warning():
     assert said_by_all(ended.session.settings.output_dir) == ("passed with warnings: long write downtime", 0)
 
 
+@pytest.mark.heavy
 @simulated
 async def test_a_read_only_run_warns_of_a_long_time_without_a_leader():
     async with SimulatedCluster() as cluster:
@@ -118,6 +122,7 @@ async def test_a_watch_warns_if_the_nodes_deny_the_read_that_checks_them():
     assert (ended.exit_code, words_of(ended.session.result)) == (0, ["serving not checked"])
 
 
+@pytest.mark.heavy
 @simulated
 async def test_our_own_fault_explains_long_downtime():
     async with SimulatedCluster(outage_s=11.0) as cluster:
@@ -127,6 +132,7 @@ async def test_our_own_fault_explains_long_downtime():
     assert words_of(ended.session.result) == []
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("outage_s", "words"), [(12.0, ["long write downtime"]), (7.5, [])])
 @simulated
 async def test_long_downtime_between_runs_is_a_warning_of_the_command(outage_s, words):
@@ -138,6 +144,7 @@ async def test_long_downtime_between_runs_is_a_warning_of_the_command(outage_s, 
         assert words_of(session.result) == words
 
 
+@pytest.mark.heavy
 @simulated
 async def test_the_summary_of_a_session_does_not_say_that_a_node_is_down_that_is_back():
     async with SimulatedCluster() as cluster:

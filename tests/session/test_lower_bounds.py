@@ -12,7 +12,7 @@ from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.session import run_command
 from tests.support.timed_cluster import TimedCluster, all_fail, constant, every, one_hangs
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 
 def limits(*expressions):

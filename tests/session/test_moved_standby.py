@@ -56,6 +56,7 @@ async def test_a_moved_standby_is_no_working_voter(api_address, after_s):
     assert document["members"][1]["evidence"]["progresses"] is not False
 
 
+@pytest.mark.heavy
 async def test_a_standby_that_advertises_another_api_address_too_is_found_by_elimination():
     async with FakeVault() as vault:
         await vault.restart(2, MOVED, "http://10.0.0.9:8200")
@@ -92,6 +93,7 @@ async def test_status_right_after_a_restart_or_a_leader_change_raises_no_alarm(a
     assert (code, document["failure_tolerance"], document["findings"]) == (0, 1, [])
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("in_raft", "advertised", "tolerance"),
     [
@@ -110,6 +112,7 @@ async def test_another_spelling_raises_no_alarm_and_counts_if_it_is_certain(in_r
     assert (code, document["failure_tolerance"], document["max_failure_tolerance"]) == (0, tolerance, 1)
 
 
+@pytest.mark.heavy
 async def test_a_standby_that_receives_new_entries_counts_whatever_it_advertises():
     async with FakeVault() as vault, open_session(WATCH, vault) as (session, _):
         await vault.restart(2, MOVED)

@@ -38,6 +38,7 @@ async def watch(cluster, seconds=40):
     return lines[-1], [line for line in lines if line["event"] == "health"]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("count", "health"), [(1, "degraded"), (2, "degraded"), (3, "unavailable")])
 async def test_nodes_that_serve_no_new_connection_are_not_healthy_and_cause_no_election(count, health):
     async with SimulatedCluster() as cluster:
@@ -50,6 +51,7 @@ async def test_nodes_that_serve_no_new_connection_are_not_healthy_and_cause_no_e
     assert (sum(last["elections"].values()), last["without_leader_s"], last["unobserved_s"]) == (0, 0, 0)
 
 
+@pytest.mark.heavy
 async def test_the_reason_is_the_latest_one():
     async with SimulatedCluster() as cluster:
         set_later(2, [cluster.leader], is_stuck=True)
@@ -62,6 +64,7 @@ async def test_the_reason_is_the_latest_one():
     assert "connection refused" in reason
 
 
+@pytest.mark.heavy
 async def test_a_node_is_healthy_again_once_new_clients_get_in_and_no_connection_is_left_open():
     async with SimulatedCluster() as cluster, open_session("watch", cluster) as (session, _):
         await asyncio.sleep(7)
@@ -77,6 +80,7 @@ async def test_a_node_is_healthy_again_once_new_clients_get_in_and_no_connection
         assert (health.state, health.tolerates) == (Health.HEALTHY, 1)
 
 
+@pytest.mark.heavy
 async def test_a_single_connection_that_is_not_served_is_no_finding():
     async with SimulatedCluster() as cluster:
         set_later(4, cluster.urls, is_stuck=True)
@@ -85,6 +89,7 @@ async def test_a_single_connection_that_is_not_served_is_no_finding():
     assert (last["verdict"], {health["failure_tolerance"] for health in healths}) == ("passed", {1})
 
 
+@pytest.mark.heavy
 async def test_the_quorum_guard_does_not_count_on_such_a_node():
     async with SimulatedCluster() as cluster, open_session("--scenario write-1u", cluster) as (session, _):
         log = session.cluster.incidents.fault_tracker.log
@@ -118,6 +123,7 @@ async def test_our_own_faults_are_not_taken_for_it(fault, at_s):
     assert not any(member.evidence.connect_error for health in healths for member in health.members)
 
 
+@pytest.mark.heavy
 async def test_our_own_lack_of_files_is_no_fault_of_a_node_but_is_told(monkeypatch):
     async def no_files(*_, **__):
         raise OSError(errno.EMFILE, "Too many open files")

@@ -22,6 +22,7 @@ def lines_with_an_address(text):
     return re.findall(r".{0,60}:6[123]00\b.{0,60}", without_lists)
 
 
+@pytest.mark.heavy
 async def test_log_summary_reports_check_and_dashboard_have_the_name(tmp_path):
     async with SimulatedCluster(return_s=1000) as cluster:
         ended = await run_command(f"{KILL} --demo-ports auto --report r.md --report r.html --report r.xml", cluster)
@@ -36,6 +37,7 @@ async def test_log_summary_reports_check_and_dashboard_have_the_name(tmp_path):
         assert lines_with_an_address(text) == []
 
 
+@pytest.mark.heavy
 async def test_the_reason_for_a_delayed_fault_has_the_name():
     faults = "--faults 'kill node:1 @1s for 1s; kill node:1 @2.2s for 1s'"
     async with SimulatedCluster(return_s=1000) as cluster:
@@ -44,6 +46,7 @@ async def test_the_reason_for_a_delayed_fault_has_the_name():
     assert lines_with_an_address(ended.stderr) == []
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("ports", ["", "--demo-ports 6100,6200,6300"])
 async def test_a_port_that_the_user_knows_stays_the_name(ports):
     async with SimulatedCluster() as cluster:

@@ -161,6 +161,7 @@ async def run_and_compare_views(parent):
     return ended.exit_code, document
 
 
+@pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
 @pytest.mark.parametrize(
     ("parent", "position", "found"),
@@ -184,6 +185,7 @@ async def test_a_finding_of_a_run(parent, position, found, monkeypatch):
         assert (exit_code, bool(document["reasons"])) == (code, True)
 
 
+@pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
 @pytest.mark.parametrize(
     ("parent", "found"),
@@ -214,6 +216,7 @@ async def test_without_a_finding_nothing_fails(parent):
     assert (exit_code, [reason["word"] for reason in document["reasons"]]) in ((0, []), (0, ["limit not found"]))
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("sample", ["A1", "B1", "B6"])
 @pytest.mark.parametrize("code", [code for code, _ in IN_A_RUN.values() if code])
 def test_a_failed_sample_fails_its_experiment(sample, code, tmp_path):

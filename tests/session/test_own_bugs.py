@@ -115,6 +115,7 @@ async def test_the_run_ends_its_keys_are_removed_and_it_is_saved_as_failed():
     assert load_run_data(RunStore(Path("results")).find("latest")).verdict.exit_code == EXIT_CRASH
 
 
+@pytest.mark.heavy
 async def test_a_fault_is_undone():
     async with SimulatedCluster() as cluster:
         line = "--scenario write-1u --duration 60 --faults 'pause leader @1s for 50s'"

@@ -16,7 +16,7 @@ from tests.support.lying_servers import SEEDED, Whole
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 WRITE = ("write-10u",)
 
 

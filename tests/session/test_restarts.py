@@ -28,7 +28,7 @@ from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.restartable import RestartableCluster
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 OWNERS = owner_namespace("small")
 

@@ -13,7 +13,7 @@ from confman_tui.storage.runs.run_store import LATEST, RunStore
 from tests.support.lying_servers import Whole
 from tests.support.simulation.session import run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 REPLY = "Replication failed: <i>[red]slow|disk (hidden) (value)"
 
 

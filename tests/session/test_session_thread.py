@@ -365,6 +365,7 @@ def test_a_run_waits_for_fast_polling_to_end(home, server, monkeypatch):
         ended(session)
 
 
+@pytest.mark.heavy
 def test_a_watch_refuses_every_command_that_would_change_the_cluster(home):
     writes = []
     with LyingCluster(lambda *write: writes.append(write)) as cluster:

@@ -13,6 +13,7 @@ from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 
 
+@pytest.mark.heavy
 async def test_ports_are_chosen_anew_when_another_program_took_one_meanwhile():
     parsed = parse(["--demo"])
     settings = resolve(parsed.command, parsed.flags, {}).settings

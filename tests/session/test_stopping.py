@@ -96,6 +96,7 @@ RUNNING: dict[str, tuple[Stalls, Work]] = {
 }
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("phase", RUNNING)
 async def test_while_something_runs(phase, cluster):
     stalls, work = RUNNING[phase]
@@ -110,6 +111,7 @@ async def test_while_something_runs(phase, cluster):
         assert EXIT_DATA_LEFT_BEHIND in [notice.calls_for for notice in recorded.of(NoticeGiven)]
 
 
+@pytest.mark.heavy
 async def test_while_it_verifies(cluster):
     session, _ = session_on(cluster)
     session.settings = replace(session.settings, duration_s=0.3)
@@ -125,6 +127,7 @@ async def test_while_it_verifies(cluster):
     assert result.verification.inconclusive or result.verification.unread
 
 
+@pytest.mark.heavy
 async def test_while_no_node_leads(cluster):
     session, recorded = session_on(cluster)
     await open_and_seed(session)

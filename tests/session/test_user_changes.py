@@ -44,6 +44,7 @@ async def test_a_step_changes_at_least_one_user_and_a_step_back_undoes_it():
     assert scaled_users(MAX_USERS, 1.1) == MAX_USERS
 
 
+@pytest.mark.heavy
 async def test_a_run_whose_users_were_changed_and_changed_back_says_so_and_is_not_comparable():
     async with Whole() as cluster, open_session("--duration 3 --fresh", cluster) as opened:
         results = [(await run_with_changes(*opened, *factors))[0] for factors in ((), (2, 0.5), (2, 0.5), ())]
@@ -62,6 +63,7 @@ async def test_a_run_whose_users_were_changed_and_changed_back_says_so_and_is_no
         assert "not comparable with other runs" not in report_text(store, plain, format)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("flags", "factor", "reason"),
     [
@@ -87,6 +89,7 @@ async def test_other_runs_that_keep_their_users(changes, reason):
     assert reason in why_load_is_fixed(replace(plan(), **changes), is_step=False, is_repeat=False)
 
 
+@pytest.mark.heavy
 async def test_the_rate_of_a_series_step_can_be_changed():
     async with Whole() as cluster, open_session("--duration 2 --rate 10,20", cluster) as (session, recorded):
         await run_with_changes(session, recorded, 1.1, change=change_rate)

@@ -85,6 +85,7 @@ def test_a_secret_that_is_a_word_does_not_change_what_a_response_means():
     assert SYSTEMS["etcd"].outcome(503, body) == expected
 
 
+@pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
 async def test_nothing_is_hidden_in_a_run_its_files_or_its_reports(tmp_path, monkeypatch):
     for name, value in {**INHERITED, "BUILDKITE_STEP_KEY": "write-1u"}.items():

@@ -56,6 +56,7 @@ def _in_file(name, toml):
         return resolve("bench", {}, {}, file).settings
 
 
+@pytest.mark.heavy
 @settings(deadline=None, max_examples=150)
 @given(st.sampled_from(IN_DIALOGS + OTHERS), texts)
 def test_every_source_reads_a_text_alike(name, text):

@@ -94,6 +94,7 @@ def test_every_size_in_kilobytes(size):
     assert values.parse_payload_size(f"{size}KB") == size * 1024
 
 
+@pytest.mark.heavy
 @settings(deadline=None)
 @given(st.text(max_size=30))
 def test_any_text_is_a_size_in_range_or_refused(text):

@@ -153,6 +153,7 @@ def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(tmp_path, mo
     assert exit_code_of(app) == EXIT_INTERRUPTED
 
 
+@pytest.mark.heavy
 async def test_ctrl_c_is_q_in_dialogs_too(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
@@ -163,6 +164,7 @@ async def test_ctrl_c_is_q_in_dialogs_too(tmp_path):
         assert await left(board) == EXIT_OK
 
 
+@pytest.mark.heavy
 async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path):
     async with open_screen(tmp_path) as board:
         run_something(board, Phase.RUNNING)

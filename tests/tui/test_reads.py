@@ -2,6 +2,8 @@
 
 from dataclasses import replace
 
+import pytest
+
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.settings.scenarios import ReadRouting
 from tests.support import result_samples, screen_story
@@ -23,6 +25,7 @@ async def test_the_header_names_where_reads_go_when_it_is_not_everywhere(tmp_pat
         assert "next runs: reads from the --host endpoint" in board.text()
 
 
+@pytest.mark.heavy
 async def test_the_details_show_each_node_s_rate_and_percentiles(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         now = board.clock.now

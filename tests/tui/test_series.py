@@ -36,6 +36,7 @@ async def fill_in(board, **texts):
     await board.press("enter")
 
 
+@pytest.mark.heavy
 async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path):
     async with open_screen(tmp_path) as board:
         await fill_in(board, users="1, 10,50", warmup="1m", repeat="5")

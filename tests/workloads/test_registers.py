@@ -81,6 +81,7 @@ async def registers(nodes, run_id):
         await watched.observer.stop()
 
 
+@pytest.mark.heavy
 async def test_every_node_is_read_and_all_of_it_is_explained(demo):
     began = now()
     async with registers(demo.urls, "a1") as watched:

@@ -94,6 +94,7 @@ def bounds_of(windows):
     return [(window.start_bounds, window.end_bounds) for window in windows]
 
 
+@pytest.mark.heavy
 @settings(max_examples=40, deadline=None)
 @given(seeds, behaviours, st.booleans())
 def test_a_planted_outage_is_found_within_the_bounds_of_each_edge(seed, behaviour, has_probe):
@@ -108,6 +109,7 @@ def test_a_planted_outage_is_found_within_the_bounds_of_each_edge(seed, behaviou
     assert (window.start, window.end) in pairwise(acknowledged), "no downtime lies over an acknowledged write"
 
 
+@pytest.mark.heavy
 @settings(max_examples=30, deadline=None)
 @given(seeds, behaviours, st.sampled_from([0.05, 0.5, 3.0]))
 def test_the_order_in_which_reports_arrive_changes_nothing(seed, behaviour, max_delay_s):

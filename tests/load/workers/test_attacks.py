@@ -100,6 +100,7 @@ def greeting(version, mechanism):
     return b"\xff" + bytes(8) + b"\x7f" + bytes([version, 0]) + mechanism.ljust(20, b"\0") + bytes(32)
 
 
+@pytest.mark.heavy
 def test_a_worker_without_the_token_is_refused_reported_once_and_disturbs_nobody(port, server):
     with port.joined(0):
         port.engine.set_targets(server.url, (server.url,))

@@ -71,6 +71,7 @@ def altered(message, **changes):
     return messages.encode(plain | changes)
 
 
+@pytest.mark.heavy
 @given(seconds)
 def test_a_second_goes_over_the_wire_whole(second):
     back: SecondCounted = over_the_wire(SecondCounted(1, 1, False, second))

@@ -223,6 +223,7 @@ def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):
     assert 'state" value="failed"' in report(tmp_path, "run-2", "--format", "junit")
 
 
+@pytest.mark.heavy
 def test_a_report_of_other_runs_is_kept_and_one_of_the_same_runs_is_replaced(tmp_path, capsys):
     for name in ("one", "two", "three"):
         keep(tmp_path, name)

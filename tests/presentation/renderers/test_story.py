@@ -79,6 +79,7 @@ def test_without_events_all_is_known_to_the_second(minute):
     assert [label for label, *_ in found["127.0.0.1:6100"]] == ["leader", "down", "follower"]
 
 
+@pytest.mark.heavy
 def test_a_day_is_drawn_in_few_points(minute):
     rows = minute.rows
     start = rows[0].at

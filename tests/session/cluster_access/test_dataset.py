@@ -80,6 +80,7 @@ async def test_keys_of_other_programs_are_reported_and_left_alone(cluster):
         await client.delete_namespace(cluster.urls[0], "theirs")
 
 
+@pytest.mark.heavy
 async def test_fresh_gives_each_scenario_the_same_entries(cluster):
     async with benchmark(cluster) as (session, _):
         session.settings = replace(session.settings, fresh=True)
@@ -90,6 +91,7 @@ async def test_fresh_gives_each_scenario_the_same_entries(cluster):
     assert namespaces(cluster) == set()
 
 
+@pytest.mark.heavy
 async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(cluster):
     async with benchmark(cluster) as (session, _):
         await open_cluster(session)
@@ -121,6 +123,7 @@ async def test_a_tier_in_use_leaves_the_present_one_as_it_is(cluster, monkeypatc
     assert namespaces(cluster) == set()
 
 
+@pytest.mark.heavy
 async def test_another_tier_takes_the_place_of_the_first(cluster):
     async with benchmark(cluster) as (session, _):
         await open_cluster(session)
@@ -170,6 +173,7 @@ async def test_a_search_that_is_stopped_opens_nothing(cluster):
     assert namespaces(cluster) == set()
 
 
+@pytest.mark.heavy
 async def test_waiting_for_a_leader_before_a_run_is_shown_and_can_be_stopped(cluster):
     async with benchmark(cluster) as (session, recorded):
         await open_cluster(session)

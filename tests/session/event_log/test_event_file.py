@@ -68,6 +68,7 @@ def test_gzip_reads_it_too_a_line_an_event(tmp_path):
     assert msgspec.json.decode(lines[1])[1] == type(STORY[0][1]).__name__
 
 
+@pytest.mark.heavy
 def test_it_is_read_after_a_kill(tmp_path):
     """The program is killed with SIGKILL while it writes: what was written a second before is there."""
     path = tmp_path / "events.ndjson.gz"
@@ -191,6 +192,7 @@ def test_a_missing_file_and_a_huge_one_are_named(tmp_path, monkeypatch):
         EventsReader(path)
 
 
+@pytest.mark.heavy
 def test_a_decompression_bomb_is_truncated(tmp_path, monkeypatch):
     """Neither endless lines nor endless data fill the memory."""
     monkeypatch.setattr(event_lines, "MAX_LINE_BYTES", 10_000)

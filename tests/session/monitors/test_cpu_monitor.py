@@ -71,6 +71,7 @@ def burn(seconds):
         pass
 
 
+@pytest.mark.heavy
 def test_cpu_of_a_process_includes_its_children():
     with child(BURN) as (process, _):
         measure = meter()

@@ -44,6 +44,7 @@ def plant(monkeypatch, tmp_path):
     return plant
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("machine", "second", "bottleneck"),
     [

@@ -28,6 +28,7 @@ def reasons_of(ended):
     return [(reason.code, reason.word) for reason in verdict_of(ended.session.result.drill).reasons]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     "kind", [FaultKind.KILL, *(pytest.param(kind, marks=pytest.mark.heavy) for kind in ("pause", "isolate"))]
 )
@@ -47,6 +48,7 @@ async def test_each_round_replaces_the_leader_and_measures_its_own_downtime(kind
     assert downtimes(saved.drill().rounds) == pytest.approx(downtimes(drill.rounds), abs=0.001)
 
 
+@pytest.mark.heavy
 async def test_downtime_over_the_limit_fails_the_drill():
     async with SimulatedCluster(outage_s=1.0) as cluster:
         ended = await run_command(f"{DRILL} --rounds 1 --max-unavailable 0.5s", cluster)
@@ -54,6 +56,7 @@ async def test_downtime_over_the_limit_fails_the_drill():
     assert said_by_all(Path("results"))[1] == ended.exit_code == errors.EXIT_UNAVAILABLE
 
 
+@pytest.mark.heavy
 async def test_a_lost_write_fails_the_drill():
     writes = WritesOfTheRun()
 
@@ -66,12 +69,14 @@ async def test_a_lost_write_fails_the_drill():
     assert (ended.exit_code, ended.session.result.drill.load.verification.lost) == (errors.EXIT_DATA_LOSS, 1)
 
 
+@pytest.mark.heavy
 async def test_a_threshold_of_the_load_fails_the_drill():
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"{DRILL} --rounds 1 --threshold failures.count==0", cluster)
     assert (ended.exit_code, reasons_of(ended)) == (9, [(errors.EXIT_THRESHOLD, Reason.THRESHOLD_FAILED)])
 
 
+@pytest.mark.heavy
 async def test_a_node_that_never_comes_back_ends_the_drill():
     async with SimulatedCluster() as cluster:
         cluster.comes_back = False
@@ -111,6 +116,7 @@ async def test_a_drill_on_a_damaged_cluster_injects_nothing(down):
     assert (ended.exit_code, ended.recorded.of(FaultCaused)) == (errors.EXIT_NO_CLUSTER, [])
 
 
+@pytest.mark.heavy
 async def test_an_interrupt_ends_the_wait_for_a_leader_and_resumes_the_node():
     line = f"{DRILL} --fault pause --wait 1h"
     async with SimulatedCluster(outage_s=3600.0) as cluster:

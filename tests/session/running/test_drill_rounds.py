@@ -87,6 +87,7 @@ class StopsWritesOnReturn(SimulatedHost):
         self.writes_fail_until = self.clock + self.second_outage_s
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("second_outage_s", "downtime_s", "code"), [(4.0, 4.0, 4), (45.0, 45.0, 4), (0.5, 1.0, 0)])
 async def test_an_outage_after_the_election_counts_against_the_limit(second_outage_s, downtime_s, code, tmp_path):
     host = StopsWritesOnReturn(second_outage_s)
@@ -99,6 +100,7 @@ async def test_an_outage_after_the_election_counts_against_the_limit(second_outa
     assert any("another outage" in note for note in rounds_table(ended.rounds).notes) == bool(code)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("members", [(), NODES])
 @pytest.mark.parametrize(("limit_s", "words"), [(2.0, "exceeded in 1 of 1"), (None, "did not come back within 60 s")])
 async def test_an_outage_after_the_election_that_never_ends_fails_the_drill(members, limit_s, words):
@@ -146,6 +148,7 @@ async def test_a_downtime_that_only_our_undo_ends_fails_the_drill_despite_earlie
     assert "the fault was cut short" in ended.rounds[0].reason
 
 
+@pytest.mark.heavy
 async def test_a_fault_lasts_until_a_second_outage_has_ended_by_itself():
     host = await warmed(StopsWritesAfterElection(13.0))
     ended = await run_rounds(host, PLAN)
@@ -287,6 +290,7 @@ async def test_a_fault_is_undone_after_five_election_timeouts_without_a_leader(p
     assert (str(verdict_of(ended)), verdict_of(ended).exit_code) == ("failed: no leader after the fault", 4)
 
 
+@pytest.mark.heavy
 async def test_a_slow_election_is_not_cut_short():
     ended = await run_rounds(await warmed(SimulatedHost(outage_s=14.0)), PLAN)
     assert str(verdict_of(ended)) == "passed"
@@ -305,6 +309,7 @@ async def test_a_leader_that_is_kept_with_worse_links_is_no_outage():
     assert host.worse == set()
 
 
+@pytest.mark.heavy
 async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused():
     host = await warmed(SimulatedHost(write_s=0.5))
     ended = await run_rounds(host, replace(PLAN, rounds=2, steady_limit_s=10.0))
@@ -422,6 +427,7 @@ async def test_a_rolling_restart_takes_one_member_at_a_time_and_the_leader_last(
     assert drill_sentence(ended).startswith("3 of 3 members restarted")
 
 
+@pytest.mark.heavy
 async def test_downtime_between_the_rounds_of_a_rolling_restart_counts():
     host = await warmed(SimulatedHost(outage_s=1.0))
 

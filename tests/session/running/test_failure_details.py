@@ -67,6 +67,7 @@ def kinds_of(result, check):
     return [statement.kind for statement in statements_of(result, check)]
 
 
+@pytest.mark.heavy
 async def test_a_power_cut_without_the_flag_has_a_note_and_passes():
     async with ClusterWithFolders() as cluster:
         ended = await run_command(POWER_CUT, cluster)
@@ -75,6 +76,7 @@ async def test_a_power_cut_without_the_flag_has_a_note_and_passes():
     assert (ended.result.node_data, "confman-tui --headless" in ended.stdout) == ("", False)
 
 
+@pytest.mark.heavy
 async def test_the_files_that_lost_data_are_named():
     skip_unless_unsynced_data_is_known()
     async with ClusterWithFolders() as cluster:
@@ -87,6 +89,7 @@ async def test_the_files_that_lost_data_are_named():
     assert not verdict_of(ended.result).reasons
 
 
+@pytest.mark.heavy
 async def test_nodes_that_wrote_nothing_do_not_pass_plainly():
     skip_unless_unsynced_data_is_known()
     async with ClusterWithFolders(has_written=False) as cluster:
@@ -94,6 +97,7 @@ async def test_nodes_that_wrote_nothing_do_not_pass_plainly():
     assert (ended.exit_code, verdict_of(ended.result).main_reason) == (0, Reason.FSYNC_NOT_TESTED)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("flag", ["", "--demo-fsync"])
 async def test_only_a_demo_without_fsync_is_excused(flag):
     skip_unless_unsynced_data_is_known()
@@ -106,6 +110,7 @@ async def test_only_a_demo_without_fsync_is_excused(flag):
     assert any("--demo-fsync" in text for text in advice) == (not flag)
 
 
+@pytest.mark.heavy
 async def test_runs_that_differ_in_the_flag_are_not_comparable(capsys):
     skip_unless_unsynced_data_is_known()
     async with ClusterWithFolders() as cluster:
@@ -115,6 +120,7 @@ async def test_runs_that_differ_in_the_flag_are_not_comparable(capsys):
     assert "--lose-unsynced: off against on" in " ".join("".join(capsys.readouterr()).split())
 
 
+@pytest.mark.heavy
 async def test_a_failed_run_shows_its_command_everywhere_and_keeps_its_data(capsys):
     async with ClusterWithFolders(is_buggy=True) as cluster:
         ended = await run_command(POWER_CUT, cluster)
@@ -134,6 +140,7 @@ async def test_a_failed_run_shows_its_command_everywhere_and_keeps_its_data(caps
     assert not kept.exists()
 
 
+@pytest.mark.heavy
 async def test_a_failed_threshold_has_a_command_and_no_data():
     async with ClusterWithFolders() as cluster:
         ended = await run_command(f"{RUN} --scenario read-1u --threshold 'write-10u: failures.count>5'", cluster)
@@ -143,6 +150,7 @@ async def test_a_failed_threshold_has_a_command_and_no_data():
     assert passed.reproduce[3:] == ("--scenario", "read-1u", "--duration", "4")
 
 
+@pytest.mark.heavy
 async def test_a_drill_has_its_command_and_data_in_json():
     async with ClusterWithFolders(is_buggy=True) as cluster:
         ended = await run_command("drill --rounds 1 --json", cluster)
@@ -150,6 +158,7 @@ async def test_a_drill_has_its_command_and_data_in_json():
     assert Path(ended.document["node_data"]).is_dir()
 
 
+@pytest.mark.heavy
 async def test_a_step_of_a_series_is_repeated_by_itself():
     async with ClusterWithFolders() as cluster:
         ended = await run_command("--scenario write-10u --users 1,3 --step 2", cluster)
@@ -157,12 +166,14 @@ async def test_a_step_of_a_series_is_repeated_by_itself():
     assert shlex.join(last.reproduce[3:]) == "--scenario write-10u --users 3 --duration 2"
 
 
+@pytest.mark.heavy
 async def test_a_step_of_a_sweep_is_repeated_by_the_sweep():
     async with ClusterWithFolders() as cluster:
         ended = await run_command("sweep --entries 100,200 --duration 1", cluster)
     assert ended.session.result.runs[-1].reproduce[:3] == ("confman-tui", "sweep", "--demo")
 
 
+@pytest.mark.heavy
 async def test_faults_from_keys_become_a_schedule():
     async with ClusterWithFolders() as cluster, open_session(RUN, cluster, interactive=True) as (session, _):
         running = asyncio.create_task(run_scenarios_in_turn(session, ["write-10u"]))
@@ -177,6 +188,7 @@ async def test_faults_from_keys_become_a_schedule():
         assert settings_of(shlex.join(result.reproduce[1:]), cluster).faults == "kill all @1s for 500ms"
 
 
+@pytest.mark.heavy
 async def test_the_limit_is_for_all_runs_of_a_session_and_keeping_can_be_turned_off():
     async with ClusterWithFolders() as cluster, open_session(RUN, cluster) as (session, _):
         session.is_sample = True

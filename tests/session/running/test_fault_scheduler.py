@@ -239,6 +239,7 @@ def test_an_outage_that_was_not_asked_for_is_cut_short_and_halts_the_schedule():
     assert (finding.status, finding.exit_code, finding.brief) == (FindingStatus.FAILED, 4, "no leader after the fault")
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("schedule", ["kill majority @1s for 30s", "kill node:1 @1s for 30s; kill node:2 @3s for 28s"])
 def test_an_outage_that_was_asked_for_lasts_as_long_as_planned(schedule):
     finding, records = conducted(schedule, SimulatedHost(), 40.0)
@@ -246,6 +247,7 @@ def test_an_outage_that_was_asked_for_lasts_as_long_as_planned(schedule):
     assert finding.status is FindingStatus.PASSED
 
 
+@pytest.mark.heavy
 def test_a_leader_under_which_no_write_succeeds_does_not_count():
     host = SimulatedHost()
     host.due.append((1002.0, lambda: setattr(host.writes, "record_acknowledgements", lambda *_: None)))

@@ -46,6 +46,7 @@ def set_listening(listens):
         listener.reset_connections()
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("is_stopped", [False, True])
 async def test_it_connects_unless_the_user_has_stopped_the_search(is_stopped):
     async with SimulatedCluster():
@@ -62,6 +63,7 @@ async def test_it_connects_unless_the_user_has_stopped_the_search(is_stopped):
             assert times_offline(recorded) == 1
 
 
+@pytest.mark.heavy
 async def test_a_refusal_is_tried_again_only_after_the_nodes_were_restarted():
     async def refuse_keys(node, method, path, body):
         return (401, {}, None) if path.startswith("/api") else await answer(node, method, path, body)

@@ -92,6 +92,7 @@ async def test_a_fault_of_the_leader_is_one_election_with_its_downtime(kind):
     assert result.verification.read_errors == 0
 
 
+@pytest.mark.heavy
 async def test_a_fault_of_a_follower_is_no_election_and_no_downtime():
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"{WRITE} --duration 2 --faults 'kill follower @0.5s for 0.5s'", cluster)
@@ -99,6 +100,7 @@ async def test_a_fault_of_a_follower_is_no_election_and_no_downtime():
     assert (ended.exit_code, ended.result.elections, ended.result.outages) == (0, (), ())
 
 
+@pytest.mark.heavy
 async def test_writes_that_an_election_loses_fail_the_run():
     written = []
     writes = WritesOfTheRun()
@@ -119,6 +121,7 @@ async def test_writes_that_an_election_loses_fail_the_run():
     assert said_by_all(RESULTS, wrong_nodes="all nodes")[1] == errors.EXIT_DATA_LOSS
 
 
+@pytest.mark.heavy
 async def test_a_schedule_is_followed_at_its_offsets_and_undone_by_the_end():
     schedule = "pause follower @500ms for 500ms; kill leader @2s for 1.5s; isolate leader @5s"
     async with SimulatedCluster(outage_s=0.5, return_s=0.2) as cluster:
@@ -129,6 +132,7 @@ async def test_a_schedule_is_followed_at_its_offsets_and_undone_by_the_end():
     assert (ended.exit_code, ended.result.fault_schedule, cluster.down) == (0, schedule, {})
 
 
+@pytest.mark.heavy
 async def test_each_outage_has_its_own_cause_and_time_in_all_views():
     schedule = "kill leader @500ms for 700ms; pause leader @2s for 1200ms"
     async with SimulatedCluster(outage_s=0.7, return_s=0.2) as cluster:
@@ -155,6 +159,7 @@ async def test_each_outage_has_its_own_cause_and_time_in_all_views():
     assert list(map(outage_text, from_events)) == list(map(outage_text, outages))
 
 
+@pytest.mark.heavy
 async def test_a_slow_cluster_has_high_latency_and_no_downtime():
     async with Whole() as cluster:
         cluster.put_s = 0.4
@@ -163,6 +168,7 @@ async def test_a_slow_cluster_has_high_latency_and_no_downtime():
     assert (ended.exit_code, ended.result.outages) == (0, ())
 
 
+@pytest.mark.heavy
 async def test_writes_that_are_applied_but_acknowledged_late_are_slow():
     writes = WritesOfTheRun()
 
@@ -192,6 +198,7 @@ class CutOffLeader(TroubledConfman):
         return answer
 
 
+@pytest.mark.heavy
 async def test_a_cut_off_nodes_refusals_are_not_the_reason_for_slow_writes():
     writes = WritesOfTheRun()
 
@@ -206,6 +213,7 @@ async def test_a_cut_off_nodes_refusals_are_not_the_reason_for_slow_writes():
     assert (outage.reason.kind, outage.reason.timeout_s) == ("slow", 2.0)
 
 
+@pytest.mark.heavy
 async def test_a_member_that_crashes_under_load_is_a_warning():
     async with SimulatedCluster() as cluster:
         recorded = after_the_first_second(lambda: cluster.apply(FaultKind.KILL, NODES[2]))
@@ -214,6 +222,7 @@ async def test_a_member_that_crashes_under_load_is_a_warning():
     assert (ended.exit_code, verdict_of(ended.result).reasons[0].word) == (0, "node down")
 
 
+@pytest.mark.heavy
 async def test_a_leader_that_stops_accepting_writes_fails_the_run():
     async with SimulatedCluster() as cluster:
         recorded = after_the_first_second(lambda: setattr(cluster, "writes_fail_until", float("inf")))
@@ -222,6 +231,7 @@ async def test_a_leader_that_stops_accepting_writes_fails_the_run():
     assert (ended.exit_code, ended.result.outages[-1].lasting) == (errors.EXIT_UNAVAILABLE, True)
 
 
+@pytest.mark.heavy
 async def test_repeats_start_from_the_same_data_and_are_compared_with_the_previous_run():
     summary = RESULTS / "small-write-10u_summary.json"
     async with Whole() as cluster, open_session("--repeat 2 --duration 0.5 --warmup 1", cluster) as (session, recorded):
@@ -247,6 +257,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_previo
         assert [row["warmup"] for row in csv.DictReader(stream)] == ["1", "0"]
 
 
+@pytest.mark.heavy
 async def test_a_stop_between_repeats_keeps_those_before():
     async with Whole() as cluster, open_session("--repeat 5 --duration 0.4", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, ScenarioEnded) and len(event.result.repeats) == 2, session.stop)
@@ -262,6 +273,7 @@ async def test_an_operation_that_the_system_lacks_is_refused_before_any_write(tm
     assert "mix needs cas" in ended.stderr
 
 
+@pytest.mark.heavy
 async def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user():
     async with Whole() as cluster:
         ended = await run_command("--scenario write-10u --scenario read-1u --warmup 1 --duration 0.3", cluster)
@@ -273,6 +285,7 @@ async def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user():
     assert [run.entries_before for run in RunStore(RESULTS).runs()] == [reads.entries_before, 110]
 
 
+@pytest.mark.heavy
 async def test_the_warm_up_of_a_workload_deletes_nothing(tmp_path):
     (tmp_path / "drain.toml").write_text("users = 2\nkeys = 20\n[operations]\ndelete = 1\n")
     async with Whole() as cluster:
@@ -282,6 +295,7 @@ async def test_the_warm_up_of_a_workload_deletes_nothing(tmp_path):
     assert result.verification.acknowledged > result.outcome.requests + 20, "deletes of missing keys would not count"
 
 
+@pytest.mark.heavy
 async def test_a_run_that_is_interrupted_in_its_warm_up_has_no_metrics_and_leaves_no_data():
     async with Whole() as cluster, open_session("--warmup 60", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SampleRecorded), session.interrupt)
@@ -290,6 +304,7 @@ async def test_a_run_that_is_interrupted_in_its_warm_up_has_no_metrics_and_leave
     assert cluster.nodes[0].entries == {}
 
 
+@pytest.mark.heavy
 async def test_a_run_stopped_in_its_warm_up_counts_from_its_first_request_and_has_no_earlier_downtime():
     line = "--warmup 60 --duration 5 --faults 'kill leader @1s for 1s'"
     async with SimulatedCluster(outage_s=0.8) as cluster, open_session(line, cluster) as (session, recorded):
@@ -304,6 +319,7 @@ async def test_a_run_stopped_in_its_warm_up_counts_from_its_first_request_and_ha
         assert time_in_run_text(run, outage.fault.at) == "1.00 s"
 
 
+@pytest.mark.heavy
 async def test_an_aborting_threshold_ends_a_run_and_its_repeats_but_no_other_scenario():
     aborting = "write-1u: write.max[1s]<1us abort"
     line = f"--scenario write-1u --scenario read-1u --threshold '{aborting}' --threshold lost.count==0"
@@ -328,6 +344,7 @@ async def test_an_aborting_threshold_ends_a_run_and_its_repeats_but_no_other_sce
     assert saved == {"write-1u": states_of(aborted), "read-1u": states_of(other)}
 
 
+@pytest.mark.heavy
 async def test_each_threshold_that_fails_or_has_no_data_is_an_exit_reason():
     thresholds = "--threshold write.p(99)<50ms --threshold read.max<1us --threshold failures.rate<1%"
     async with Whole() as cluster:

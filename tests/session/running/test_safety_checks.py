@@ -19,7 +19,7 @@ from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command
 from tests.support.workloads import workload_flags
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 KILL = "--duration 4 --faults 'kill follower @1s for 500ms'"
 

@@ -25,6 +25,7 @@ def offsets(ended):
     return [fault.offset_s for fault in ended.result.faults if not fault.not_done]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("election_s", "recovery_s"), [(0.5, 0.2), pytest.param(11.0, 25.0, marks=pytest.mark.heavy)])
 async def test_one_schedule_takes_effect_on_a_fast_and_on_a_slow_cluster(election_s, recovery_s):
     schedule = (
@@ -40,6 +41,7 @@ async def test_one_schedule_takes_effect_on_a_fast_and_on_a_slow_cluster(electio
     assert (ended.exit_code, ended.session.result.verdict.reasons, cluster.most_down) == (0, (), 1)
 
 
+@pytest.mark.heavy
 async def test_a_time_counts_from_the_event_before_it():
     """The example in the docstring of `waiting`. Its two variants with a paused follower are tested below."""
     async with SimulatedCluster(outage_s=3.0) as cluster:
@@ -47,6 +49,7 @@ async def test_a_time_counts_from_the_event_before_it():
     assert offsets(ended) == pytest.approx([1.0, 6.0], abs=0.4)
 
 
+@pytest.mark.heavy
 async def test_writes_count_only_from_the_wait_on():
     async with SimulatedCluster(outage_s=2.0) as cluster:
         ended = await run_schedule(cluster, "kill leader after 50 writes until 1 write; end after 300 writes")
@@ -55,6 +58,7 @@ async def test_writes_count_only_from_the_wait_on():
     assert 350 <= ended.result.verification.acknowledged <= 360
 
 
+@pytest.mark.heavy
 async def test_a_step_hits_the_node_of_an_earlier_one_and_a_fault_lasts_until_a_later_one():
     schedule = "pause node:3 @1s until step:2; slow leader by 10ms after 2s for 1s; kill step:1 after recovery for 1s"
     async with SimulatedCluster() as cluster:
@@ -80,12 +84,14 @@ async def test_the_steps_after_an_event_that_does_not_happen_are_skipped_and_the
     assert (ended.exit_code, round(ended.result.duration_s)) == (11, 31)
 
 
+@pytest.mark.heavy
 async def test_a_wait_with_a_time_of_its_own_goes_on_without_a_finding():
     async with SimulatedCluster() as cluster:
         ended = await run_schedule(cluster, "pause follower @1s until election or 2s; end after recovery")
     assert (ended.exit_code, offsets(ended)) == (0, pytest.approx([1.0, 3.0], abs=0.4))
 
 
+@pytest.mark.heavy
 async def test_a_duration_that_cuts_a_wait_short_is_inconclusive():
     async with SimulatedCluster(outage_s=4.0) as cluster:
         ended = await run_schedule(cluster, "kill leader @1s until election; end after recovery", "--duration 2")
@@ -109,12 +115,14 @@ async def test_writes_that_never_resume_after_the_last_fault_fail_the_run():
 OVERLAP = "kill follower @1s until 30 writes or 3s; kill follower after effect for 1s; end after recovery"
 
 
+@pytest.mark.heavy
 async def test_faults_that_overlap_only_by_their_events_keep_the_quorum():
     async with SimulatedCluster() as cluster:
         ended = await run_schedule(cluster, OVERLAP)
     assert (ended.exit_code, cluster.most_down, len(done(ended))) == (0, 1, 4)
 
 
+@pytest.mark.heavy
 async def test_without_the_guard_they_remove_it():
     async with SimulatedCluster() as cluster:
         ended = await run_schedule(cluster, OVERLAP, "--no-quorum-guard")
@@ -140,6 +148,7 @@ async def test_without_the_guard_the_time_to_recover_counts_from_the_last_fault(
     assert ended.exit_code == exit_code
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("flags", "exit_code"), [("", 0), ("--no-quorum-guard", 4)])
 async def test_without_the_guard_a_crash_fails_on_the_demo_cluster(flags, exit_code):
     class Crashing(SimulatedCluster):

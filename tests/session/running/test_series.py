@@ -57,6 +57,7 @@ def losing_write(number_to_lose):
     return lose
 
 
+@pytest.mark.heavy
 async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_path):
     ended = await run_command("--scenario write-stress-10u --users 1,3 --step 1", cluster)
     (series,) = ended.session.result.series
@@ -80,6 +81,7 @@ async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_p
     assert cluster.nodes[0].entries == {}
 
 
+@pytest.mark.heavy
 async def test_a_lost_write_in_the_first_step_fails_the_series():
     async with Whole(losing_write(2)) as cluster:
         ended = await run_command("--scenario write-1u --users 1,2 --step 1", cluster)
@@ -87,6 +89,7 @@ async def test_a_lost_write_in_the_first_step_fails_the_series():
     assert [result.verification.lost for result in ended.session.result.series[0].results] == [1, 0]
 
 
+@pytest.mark.heavy
 async def test_a_series_of_payloads_reads_values_of_each_size(cluster):
     sizes = []
 
@@ -113,6 +116,7 @@ async def test_an_interrupted_series_saves_the_steps_so_far(cluster):
     assert cluster.nodes[0].entries == {}
 
 
+@pytest.mark.heavy
 async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(cluster):
     async with open_session("sweep --entries 50,100,300 --duration 0.5", cluster) as (session, _):
         await run_sweep(session)
@@ -127,6 +131,7 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(clust
     assert cluster.nodes[0].entries == {}
 
 
+@pytest.mark.heavy
 async def test_a_sweep_below_the_tiers_size_or_of_too_much_data_is_refused(cluster):
     async with open_session("--duration 0.5", cluster, interactive=True) as (session, recorded):
         session.settings = replace(session.settings, entries=(10,))
@@ -141,6 +146,7 @@ async def test_a_sweep_below_the_tiers_size_or_of_too_much_data_is_refused(clust
             await run_sweep(session)
 
 
+@pytest.mark.heavy
 async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_size(cluster):
     for number in range(60):
         cluster.store("bench-small-000", f"left-{number}", "x")
@@ -153,6 +159,7 @@ async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_
     assert all(result["opening"]["left_out"] for result in point["results"])
 
 
+@pytest.mark.heavy
 async def test_a_sweep_that_is_stopped_keeps_its_results_and_removes_its_keys(cluster):
     async with open_session("sweep --entries 200,400 --duration 0.4", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SeriesStepEnded), session.stop)
@@ -165,6 +172,7 @@ async def test_a_sweep_that_is_stopped_keeps_its_results_and_removes_its_keys(cl
         assert result.outcome.failures == 0, "every seeded key is there"
 
 
+@pytest.mark.heavy
 async def test_several_rates_are_a_series():
     async with Limited(60) as cluster:
         ended = await run_command(f"{PUTS} --rate 20,120 --step 1 --json", cluster)
@@ -213,6 +221,7 @@ async def test_searches_are_compared_by_their_capacity_unless_the_lower_one_is_o
     assert "capacity" in capsys.readouterr().err
 
 
+@pytest.mark.heavy
 async def test_a_lost_write_ends_the_search():
     # The warm-up creates 16 keys, and overwrites them 20 times.
     async with Whole(losing_write(44)) as cluster:

@@ -121,6 +121,7 @@ async def test_each_broken_promise_fails_the_run_and_names_its_key():
     assert said_by_all(RESULTS, wrong_nodes="all nodes")[1] == ended.exit_code == errors.EXIT_DATA_LOSS
 
 
+@pytest.mark.heavy
 async def test_a_stale_key_and_an_applied_indeterminate_write_are_no_losses():
     async with Whole(Lies("stale", "recovered")) as cluster:
         ended = await run_command(WRITE, cluster)
@@ -130,6 +131,7 @@ async def test_a_stale_key_and_an_applied_indeterminate_write_are_no_losses():
     assert not (RESULTS / "small-write-10u_lost.csv").exists()
 
 
+@pytest.mark.heavy
 async def test_a_lost_blob_fails_the_run_and_a_later_check():
     writes = WritesOfTheRun()
 
@@ -156,6 +158,7 @@ async def lost_writes(rule, operation, folder):
     return ended.result.verification.lost
 
 
+@pytest.mark.heavy
 async def test_a_key_that_keeps_an_earlier_overwrite_is_lost(tmp_path):
     values = []
 
@@ -168,6 +171,7 @@ async def test_a_key_that_keeps_an_earlier_overwrite_is_lost(tmp_path):
     assert await lost_writes(keep_the_third, "overwrite", tmp_path) == 1
 
 
+@pytest.mark.heavy
 async def test_an_acknowledged_delete_that_is_not_applied_is_lost(tmp_path, monkeypatch):
     delete = Whole.lose
     monkeypatch.setattr(
@@ -178,6 +182,7 @@ async def test_an_acknowledged_delete_that_is_not_applied_is_lost(tmp_path, monk
     assert await lost_writes(None, "delete", tmp_path) == 6
 
 
+@pytest.mark.heavy
 async def test_a_rollback_is_found_although_every_key_is_overwritten_afterwards(tmp_path):
     overwrites, canaries = [], []
 
@@ -193,6 +198,7 @@ async def test_a_rollback_is_found_although_every_key_is_overwritten_afterwards(
     assert await lost_writes(roll_back, "overwrite", tmp_path) == 2
 
 
+@pytest.mark.heavy
 async def test_writes_on_one_node_are_inconclusive_while_the_others_cannot_be_read():
     writes = WritesOfTheRun()
 
@@ -209,6 +215,7 @@ async def test_writes_on_one_node_are_inconclusive_while_the_others_cannot_be_re
     assert (verification["lost"], verification["judged"], verification["passed"]) == (0, False, False)
 
 
+@pytest.mark.heavy
 async def test_without_verification_nothing_is_claimed():
     async with Whole(Lies("lost")) as cluster:
         ended = await run_command(f"{WRITE} --verify off", cluster)
@@ -217,6 +224,7 @@ async def test_without_verification_nothing_is_claimed():
     assert (ended.exit_code, verification["judged"], verification["passed"], verification["checked"]) == (0, 0, 0, 0)
 
 
+@pytest.mark.heavy
 async def test_a_run_without_an_acknowledged_write_is_inconclusive():
     def confirms_only_seeding(servers, number, namespace, key, value):
         return "unknown" if number > SEEDED + 1 and not namespace.endswith("owner") else None
@@ -230,6 +238,7 @@ async def test_a_run_without_an_acknowledged_write_is_inconclusive():
     }
 
 
+@pytest.mark.heavy
 async def test_writes_that_a_node_lacks_while_it_stays_not_ready_are_inconclusive():
     rule = FallsBehind()
     async with Whole(rule) as cluster:
@@ -244,6 +253,7 @@ async def test_writes_that_a_node_lacks_while_it_stays_not_ready_are_inconclusiv
     assert json.loads((RESULTS / "small-write-10u_summary.json").read_text())["verification"] == verification
 
 
+@pytest.mark.heavy
 async def test_a_node_that_catches_up_in_time_is_waited_for_and_read():
     rule = FallsBehind()
     recorded = RecordedEvents()
@@ -256,6 +266,7 @@ async def test_a_node_that_catches_up_in_time_is_waited_for_and_read():
     assert seconds_of_read_back(ended) == pytest.approx(8.0, abs=2.0)
 
 
+@pytest.mark.heavy
 async def test_a_node_that_was_down_before_the_run_is_named_but_not_waited_for():
     async with SimulatedCluster() as cluster:
         cluster.apply(FaultKind.KILL, NODES[2])
@@ -266,6 +277,7 @@ async def test_a_node_that_was_down_before_the_run_is_named_but_not_waited_for()
     assert cluster.now() - ended.result.outcome.ended < 5.0
 
 
+@pytest.mark.heavy
 async def test_with_all_nodes_well_nothing_is_waited_for():
     async with Whole() as cluster:
         ended = await run_command(WRITE, cluster)

@@ -107,6 +107,7 @@ async def test_the_second_program_refuses_and_names_the_first(demo, tmp_path, sa
         assert locks(tmp_path) == []
 
 
+@pytest.mark.heavy
 async def test_a_killed_programs_lease_is_a_leftover(demo, tmp_path):
     async with watched_client(demo.urls) as (client, watch):
         async with holder("small", tmp_path, demo.urls) as other:
