@@ -79,6 +79,25 @@ async def test_a_watch_tells_once_and_in_the_past_of_a_node_that_is_back():
 
 
 @pytest.mark.heavy
+@pytest.mark.parametrize(
+    ("fault", "said"), [(FaultKind.KILL, "down (connection refused)"), (FaultKind.PAUSE, "unresponsive (timed out)")]
+)
+@simulated
+async def test_a_killed_node_was_down_although_its_polls_time_out_while_it_starts(fault, said):
+    def listen_without_responding():
+        cluster.answer_again(C)
+        cluster.apply(FaultKind.PAUSE, C)
+
+    async with SimulatedCluster() as cluster:
+        cluster.later(3.0, lambda: cluster.apply(fault, C))
+        cluster.later(8.0, listen_without_responding)
+        cluster.later(12.0, lambda: cluster.answer_again(C))
+        ended = await run_command("watch --headless --for 16s", OWN)
+    (reason,) = ended.session.result.verdict.reasons
+    assert reason_text(reason) == f":6300 was {said}, since cleared"
+
+
+@pytest.mark.heavy
 @pytest.mark.parametrize(("outage_s", "words"), [(12.0, ["long write downtime"]), (7.5, [])])
 @simulated
 async def test_a_run_warns_of_downtime_that_outlasts_a_usual_election(outage_s, words):

@@ -21,6 +21,9 @@ class SeenFinding:
     """Whether the problem was seen to end. False if another finding replaced it, or if its member went down."""
     last_at: float = 0.0
     """The time of the latest assessment that had it."""
+    without_timeout: HealthFinding | None = None
+    """The latest form of the finding that had more evidence than a timeout. It describes a problem that has ended,
+    because the polls of a killed node time out while it starts again."""
 
     @property
     def text(self) -> str:
@@ -30,6 +33,12 @@ class SeenFinding:
     @property
     def text_at_end(self) -> str:
         return self.text + (", since cleared" if self.cleared else "")
+
+
+def _with_finding(seen: SeenFinding, present: HealthFinding | None) -> SeenFinding:
+    if present is None:
+        return replace(seen, finding=seen.without_timeout or seen.finding)
+    return replace(seen, finding=present, without_timeout=seen.without_timeout if present.timed_out else present)
 
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
@@ -53,8 +62,7 @@ class HealthRecord:
         current = {finding.key: SeenFinding(finding, health.at) for finding in health.findings}
         self._seen = {
             key: replace(
-                seen,
-                finding=current.get(key, seen).finding,
+                _with_finding(seen, current[key].finding if key in current else None),
                 times=seen.times + 1 if key in current and not seen.active else seen.times,
                 seconds=seen.seconds + elapsed if seen.active else seen.seconds,
                 active=key in current,
