@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
@@ -16,6 +17,7 @@ from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
     DrillEnded,
+    FactObserved,
     FaultCaused,
     LateWritesFound,
     Phase,
@@ -131,6 +133,30 @@ async def test_a_scrolled_view_is_not_fitted_to_the_run(tmp_path):
         assert board.app.window.live
         await board.emit(PhaseChanged(Phase.IDLE, END + 1))
         assert board.app.window.live, "the same run is not shown again by itself"
+
+
+@pytest.mark.heavy
+async def test_escape_returns_to_the_finished_run_until_an_election(tmp_path):
+    async with open_screen(tmp_path, found=False) as board:
+        await after(board, 600.0)
+        window = board.app.window
+        of_run = window.axis(board.clock.now)
+        for keys in ((), ("tab",), ("left",), ("minus",), ("up",)):
+            await board.press(*keys, "escape")
+            assert window.axis(board.clock.now) == of_run, keys
+            assert not window.shows_selection
+        await board.press("left")
+        await board.emit(FactObserved(Fact(FactKind.LEADER_LOST, board.clock.now, screen_story.NODES[1], 7)))
+        await board.press("escape")
+        assert window.live
+
+
+def test_a_run_that_ends_in_a_held_view_is_shown_afterwards():
+    window = TimeWindow(60.0)
+    window.freeze(1010.0)
+    window.fit("write-10u", 1000.0, 1020.0)
+    window.unfreeze()
+    assert window.fitted_run == ("write-10u", 1000.0, 1020.0)
 
 
 def test_a_fitted_window_can_be_left_by_every_key():

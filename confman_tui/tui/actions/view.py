@@ -81,9 +81,9 @@ class ViewActions(BaseApp):
         self.draw(Panes.ALL)
 
     def action_present(self) -> None:
-        """Undo scrolling and zooming, so that the time window follows the clock again."""
+        """Undo scrolling and zooming, so that the time window shows the last run, or follows the clock again."""
         if not self.window.live or self.window.zoomed:
-            self.window.go_live()
+            self.window.go_back()
             self.draw(Panes.ALL)
 
     def action_filter(self) -> None:

@@ -92,6 +92,8 @@ class TimeWindow:
         self._frozen_at: float | None = None
         self.fitted_run: tuple[str, float, float] | None = None
         """The (name, start, end) of the finished run that the window is sized to show, if any."""
+        self.last_run: tuple[str, float, float] | None = None
+        """The finished run to which `go_back` returns; None once there is something newer to see."""
         self._go_live_on_unfreeze = False
         self._selected_span: tuple[float, float] | None = None
         self.current_run: CurrentRun | None = None
@@ -231,6 +233,8 @@ class TimeWindow:
         if earliest is not None:
             end = max(end, math.floor((earliest + self.span) / step) * step)
         self._end = None if end >= limit else end
+        if self.live:
+            self.last_run = None
 
     def centre_on(self, at: float, now: float) -> bool:
         """Centre the window on a time; return False if that time is already visible."""
@@ -248,11 +252,23 @@ class TimeWindow:
             self.fitted_run = self._selected_span = None
         else:
             self._go_live_on_unfreeze = True
-        self._end, self.zoomed = None, False
+        self._end = None
+        self.zoomed = False
+        self.last_run = None
+
+    def go_back(self) -> None:
+        """Undo scrolling, zooming and selecting: show `last_run`, or else the present."""
+        last_run = self.last_run
+        self.go_live()
+        if last_run is not None:
+            self.fit(*last_run)
 
     def fit(self, name: str, start: float, end: float) -> None:
         """Size the window to show the named run from ``start`` to ``end``, unless the user chose the view."""
-        if self._frozen_at is None and self._end is None and end > start and not self.shows_selection:
+        if end <= start:
+            return
+        self.last_run = (name, start, end)
+        if self._frozen_at is None and self._end is None and not self.shows_selection:
             self._selected_span = None
             self.fitted_run, self._go_live_on_unfreeze = (name, start, end), False
 
@@ -266,6 +282,8 @@ class TimeWindow:
         self._end = None
         if self._go_live_on_unfreeze:
             self.fitted_run, self._go_live_on_unfreeze = None, False
+        if self.last_run is not None:
+            self.fit(*self.last_run)
 
 
 def format_clock(at: float, tenths: bool = False) -> str:

@@ -40,10 +40,11 @@ class WindowFitter:
             self._window.current_run = None
         match event:
             case ScenarioStarted() if self._window.shows_selection:
-                pass
+                self._window.last_run = None
             case FaultCaused() | FactObserved() if self._window.shows_selection and state.has_open_steps:
-                pass
+                self._window.last_run = None
             case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
+                self._window.last_run = None
                 if self._window.fitted_run is not None:
                     self._window.go_live()
             case PhaseChanged(phase=Phase.IDLE) if (

@@ -63,7 +63,7 @@ class TableSelection:
         if self._window.shows_selection:
             if entry is not None and entry.span == self._shown_span:
                 return entry
-            self._window.go_live()  # it runs again, or is no longer listed
+            self._window.go_back()  # it runs again, or is no longer listed
         present = _present_key(state)
         running = next((row.start_event for row in state.shown_rows if row.status is RowStatus.RUNNING), None)
         if entry is None or self._shown_span is not None or (present, running) != self._followed:
@@ -81,7 +81,7 @@ class TableSelection:
         entry = table_entries(state).get(key)
         if entry is None:
             return
-        self._window.go_live()
+        self._window.go_back()
         self.update(state)
         self.cursor = key
         self._shown_span = entry.span
