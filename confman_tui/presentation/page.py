@@ -134,6 +134,8 @@ class Remark:
     """Whether a brief page has only the ``short_cause``, to leave room for its tables."""
     example: Table = NO_TABLE
     """What proves it, in rows of a time, a mark and a text."""
+    label: str = ""
+    """A warning without its numbers, such as ``not steady``. Runs with the same label share one warning."""
 
     def in_short(self) -> Remark:
         """Return an expected remark as one line, and any other as it is."""

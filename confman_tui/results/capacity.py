@@ -49,6 +49,14 @@ class Trial:
     def failed_on_busy_machine(self) -> bool:
         return self.on_busy_machine and self.outcome not in (TrialOutcome.SUSTAINED, TrialOutcome.VOID)
 
+    @property
+    def local_limits(self) -> list[Bottleneck]:
+        """What may have made the trial fail instead of the cluster."""
+        limits = [self.bottleneck or Bottleneck.UNKNOWN] if self.outcome is TrialOutcome.GENERATOR else []
+        if self.failed_on_busy_machine and Bottleneck.OTHER_PROGRAMS not in limits:
+            limits.append(Bottleneck.OTHER_PROGRAMS)
+        return limits
+
 
 @dataclass(frozen=True, slots=True)
 class Capacity:
@@ -178,7 +186,7 @@ class Capacity:
         if (noisy := self.noisy_trial) is not None:
             sustained = self._highest_passed_rate
             although = f", although {sustained:,} was sustained" if sustained > noisy.rate else ""
-            return f"{self.bottleneck.label}: {noisy.rate:,} {self.unit} failed{although}"
+            return f"{self.bottleneck.label}: {noisy.rate:,} {self.unit} was over the limit{although}"
         if (failing := self.lowest_failed_trial) is None:
             return ""
         if failing.outcome is TrialOutcome.ELECTION:
@@ -190,8 +198,16 @@ class Capacity:
     @property
     def result_text(self) -> str:
         """The result as text: ``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
+        return self._result_with(self.limit_text)
+
+    @property
+    def text_after_verdict(self) -> str:
+        """`result_text` without a `bottleneck` that is a reason of the verdict."""
+        return self._result_with("" if self.bottleneck and self.rps is not None else self.limit_text)
+
+    def _result_with(self, limit_text: str) -> str:
         doubt = " (not confirmed)" if self.rps is not None and not self.confirmed else ""
-        return "; ".join(filter(None, (self.short_result_text + doubt, self.limit_text, self.cut_short)))
+        return "; ".join(filter(None, (self.short_result_text + doubt, limit_text, self.cut_short)))
 
 
 def expected_trial_count(capacity: Capacity) -> int | None:

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.core.errors import Bottleneck
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -83,6 +84,42 @@ def test_runs_share_the_line_of_a_common_warning():
     bound = [result(generator_bound=GeneratorBound(seconds, "a busy core", "fewer users")) for seconds in (3, 4)]
     assert "\n▲ #1, #2: limited by this machine\n" in summary(*bound)
     assert "a busy core" in unwrapped(summary(bound[0], result()))
+
+
+def test_a_warning_with_other_numbers_in_each_run_is_one_warning_that_keeps_them():
+    page = page_of(
+        *(result(name, outcome=outcome(window_s=15.0, hung_requests=hung)) for name, hung in (("a", 3), ("b", 71)))
+    )
+    (warning,) = page.warnings
+    assert (warning.where, warning.cause) == ("a, b", warning.label)
+    for text in in_full(page):
+        assert re.search("a: 3 requests.*b: 71 requests", text)
+
+
+def test_each_run_keeps_its_own_failure():
+    runs = [result(f"run-{lost}", verification=Verification(acknowledged=9, checked=9, lost=lost)) for lost in (2, 3)]
+    assert [warning.where for warning in page_of(*runs).warnings] == ["run-2", "run-3"]
+
+
+@pytest.mark.parametrize(
+    ("is_busy_at_limit", "status", "trials"), [(True, "warning", "2, 3 and 4"), (False, "note", "3 and 4")]
+)
+def test_a_search_names_a_busy_machine_once_with_its_trials(is_busy_at_limit, status, trials):
+    busy = Bottleneck.OTHER_PROGRAMS
+    series = search(*[TrialOutcome.SUSTAINED] * 4, stopped=False)
+    tried = (
+        Trial(100, TrialOutcome.SUSTAINED),
+        Trial(200, TrialOutcome.OVERLOADED, "slow", on_busy_machine=is_busy_at_limit),
+        Trial(300, TrialOutcome.OVERLOADED, "slow", on_busy_machine=True),
+        Trial(400, TrialOutcome.GENERATOR, busy.label, busy, on_busy_machine=True),
+    )
+    page = page_of(replace(series, capacity=replace(series.capacity, trials=tried)))
+    (remark,) = (remark for remark in page.remarks if busy.label in remark.text)
+    assert remark.status == status
+    assert remark.text.endswith(f"(affects trials {trials})")
+    for terminal in (TERMINAL, None):
+        text = unwrapped(render_text([page], terminal))
+        assert text.replace(page.head.badge.text, "").replace(remark.next_step, "").count(busy.label) == 1
 
 
 def test_throughput_and_p99_are_of_one_run():

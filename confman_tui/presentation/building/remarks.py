@@ -13,17 +13,18 @@ from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.core.text.numbers import name_list
-from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import evidence_beside_example, expected_reads_text, shown_finding
-from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
+from confman_tui.presentation.page import NO_TABLE, STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.presentation.tables.node_work import busy_applying_note, node_timings_note
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.tree import AnyResult
-from confman_tui.results.verdict import VerdictReason, label_of
+from confman_tui.results.verdict import VerdictReason, finding_label, label_of
+from confman_tui.wording.base import in_brackets
 
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
 
@@ -64,7 +65,7 @@ def finding_remarks(findings: Iterable[Finding], names: NodeNames = NO_NAMES) ->
 def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
     """Return a page's ``warnings``, ``notes`` and ``passed_checks``. One cause is said once, with all that have it."""
     places: dict[tuple[str, Status, str], tuple[Remark, list[str]]] = {}
-    for one in remarks:
+    for one in _with_each_warning_once(list(remarks)):
         places.setdefault((one.check, one.status, one.cause), (one, []))[1].append(one.where)
     merged = [replace(one, where=", ".join(dict.fromkeys(filter(None, where)))) for one, where in places.values()]
     merged.sort(key=lambda one: list(STATUS_MARKS).index(one.status))
@@ -73,6 +74,42 @@ def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
         "notes": tuple(one for one in merged if one.status == "note"),
         "passed_checks": tuple(one for one in merged if one.status == "passed"),
     }
+
+
+def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
+    """Merge the remarks of several runs that have the same label, if one is a warning. Failures have no label."""
+    for remark in remarks:
+        alike = [other for other in remarks if other.label and other.label == remark.label and other.where]
+        warnings = [other for other in alike if other.status == "warning"]
+        if not (remark.where and warnings and len({other.where for other in alike}) > 1):
+            yield remark
+        elif remark is warnings[0]:
+            yield _shared_warning(warnings, [other for other in alike if other.status == "note"])
+
+
+def _shared_warning(warnings: Sequence[Remark], notes: Sequence[Remark]) -> Remark:
+    """Return one warning for several runs. If their numbers differ, those become its evidence."""
+    shared = warnings[0]
+    if any(warning.cause != shared.cause for warning in warnings):
+        lines: list[str] = []
+        for warning in warnings:
+            lines += [f"{warning.where}: {warning.cause.removeprefix(f'{shared.label}: ')}", *warning.evidence.notes]
+        shared = replace(
+            shared, cause=shared.label, check="", short_cause="", evidence=Evidence(tuple(lines)), example=NO_TABLE
+        )
+    if notes:
+        also = f"also, without a warning, in {_places_text(notes)}"
+        shared = replace(shared, evidence=replace(shared.evidence, notes=(*shared.evidence.notes, also)))
+    return replace(
+        shared,
+        where=_places_text(warnings),
+        advice="; ".join(dict.fromkeys(warning.advice for warning in warnings if warning.advice)),
+        consequences=tuple(dict.fromkeys(text for warning in warnings for text in warning.consequences)),
+    )
+
+
+def _places_text(remarks: Iterable[Remark]) -> str:
+    return ", ".join(dict.fromkeys(remark.where for remark in remarks))
 
 
 def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
@@ -135,7 +172,14 @@ def _reason_remark(
             dict.fromkeys(label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences)
         ),
         short_cause=expected_reads_text(reason.finding) if status == "warning" else "",
+        label=_warning_label(reason.finding, context.names) if status == "warning" else "",
     )
+
+
+def _warning_label(finding: Finding, names: NodeNames) -> str:
+    """Return the finding's label, with the nodes or the threshold that it is about."""
+    subjects = set(map(names, finding.nodes)) or {statement.subject for statement in finding.statements}
+    return finding_label(finding) + in_brackets(", ".join(sorted(filter(None, subjects))))
 
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.errors import EXIT_INTERRUPTED
+from confman_tui.core.errors import EXIT_INTERRUPTED, Bottleneck, Reason
+from confman_tui.core.text.numbers import name_list, plural_s
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
 from confman_tui.load.metrics.bottleneck import REMEDIES
@@ -31,6 +32,7 @@ from confman_tui.presentation.tables.node_work import node_timings_note, snapsho
 from confman_tui.presentation.tables.reply_table import result_failures_table
 from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
+from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
@@ -154,19 +156,8 @@ def series_page(series: RunSeries) -> ResultPage:
     capacity = series.capacity
     own = [reason for reason in verdict_of(series).reasons if not reason.part]
     remarks = remarks_of(own, (), RemarkContext(names))
-    if capacity is not None and capacity.bottleneck:
-        # the reason's own text starts with the rate that was sustained, which the tile has
-        advice = (
-            f"search again on {REMEDIES[capacity.bottleneck]}"
-            if capacity.is_unreliable
-            else "remove that limit, and search again"
-        )
-        remarks = [
-            replace(remark, cause=capacity.limit_text, advice=advice)
-            if remark.kind == capacity.bottleneck.label
-            else remark
-            for remark in remarks
-        ]
+    if capacity is not None:
+        remarks = list(_with_bottlenecks(remarks, capacity))
     thresholds: list[tuple[str, ThresholdOutcome]] = []
     steps: list[tuple[str, ScenarioResult]] = []
     for point in series.points:
@@ -199,6 +190,33 @@ def series_page(series: RunSeries) -> ResultPage:
         events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
     )
+
+
+def _with_bottlenecks(remarks: Sequence[Remark], capacity: Capacity) -> Iterator[Remark]:
+    """Yield a search's own remarks, and name each limit of this machine once, with the trials that it has affected."""
+    numbers: dict[Bottleneck, list[str]] = {}
+    for number, trial in enumerate(capacity.trials, 1):
+        for bottleneck in trial.local_limits:
+            numbers.setdefault(bottleneck, []).append(str(number))
+    affected = {
+        bottleneck: f" (affects trial{plural_s(len(trials))} {name_list(trials)})"
+        for bottleneck, trials in numbers.items()
+    }
+    limit = capacity.bottleneck
+    for remark in remarks:
+        if limit and remark.kind == limit.label:
+            advice = (
+                f"search again on {REMEDIES[limit]}"
+                if capacity.is_unreliable
+                else "remove that limit, and search again"
+            )
+            # the reason's own text starts with the rate that was sustained, which the tile has
+            yield replace(remark, cause=capacity.limit_text + affected.pop(limit, ""), advice=advice)
+        elif remark.kind == Reason.NO_RATE_SUSTAINED:
+            yield replace(remark, cause=remark.cause + affected.pop(limit, ""))
+        else:
+            yield remark
+    yield from (Remark(bottleneck.label, "note", bottleneck.label + trials) for bottleneck, trials in affected.items())
 
 
 def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult]]) -> list[str]:
@@ -239,7 +257,7 @@ def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool
         return [replace(remark, cause=cause) if remark.kind == label else remark for remark in remarks]
     if result.machine is not None and (filled_by := result.machine.filled_by) is not None:
         cause = filled_by.label if several else result_notes.full_machine_note(result)
-        remarks.append(Remark(filled_by.label, "note", f"{cause}; try {REMEDIES[filled_by]}"))
+        remarks.append(Remark(filled_by.label, "note", f"{cause}; try {REMEDIES[filled_by]}", label=filled_by.label))
     return remarks
 
 

@@ -55,7 +55,7 @@ def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
             for election in run.elections:
                 if not election.leader_stayed:
                     leader_changes.append((f"#{number}, {time_in_run_text(run, election.origin)}", election))
-    remarks = [*_with_common_warnings_alike(remarks), *leader_change_notes(leader_changes, names)]
+    remarks += leader_change_notes(leader_changes, names)
     remarks += _remarks_outside_runs(command, names)
     tones = [page.head.badge.tone for page in pages]
     table = Table("", _HEADING, rows, [_causes_text(command.runs)], tones=tones, optional_columns=("failed",))
@@ -136,16 +136,6 @@ def _causes_text(runs: Sequence[ScenarioResult]) -> str:
     failures = sum((Counter(run.outcome.failures_by_cause) for run in runs), Counter[Cause]())
     causes = ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in failures.most_common())
     return causes and f"failed requests: {causes}"
-
-
-def _with_common_warnings_alike(remarks: Sequence[Remark]) -> Iterator[Remark]:
-    """Reduce a warning that several runs have, such as a busy machine, to its kind, so that they share one line. What
-    a check has found keeps its text."""
-    of_measuring = [remark for remark in remarks if remark.status == "warning" and not remark.check]
-    count_by_kind = Counter(remark.kind for remark in of_measuring)
-    for remark in remarks:
-        is_common = remark in of_measuring and count_by_kind[remark.kind] > 1
-        yield replace(remark, cause=remark.kind) if is_common else remark
 
 
 def _shortened(remark: Remark) -> Remark:

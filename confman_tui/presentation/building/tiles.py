@@ -66,13 +66,13 @@ def _latency_tile(result: ScenarioResult) -> Tile:
 
 
 def capacity_tile(found: Capacity) -> Tile:
-    phrase = Phrase(Topic.CAPACITY, found.result_text, found.short_result_text)
+    phrase = Phrase(Topic.CAPACITY, found.text_after_verdict, found.short_result_text)
     if found.rps is None:
         return Tile("Capacity", "capacity", NOT_MEASURED, "bad", ("no rate sustained", f"at {found.objective}"), phrase)
     certainty = Certainty.AT_LEAST if found.is_lower_bound else Certainty.EXACT
     number = Number(found.rps, found.unit, certainty, counts=f"at {found.objective}")
     if found.is_unreliable:
-        return Tile("Capacity", "capacity", number, "warn", ("unreliable", found.bottleneck.label), phrase)
+        return Tile("Capacity", "capacity", number, "warn", ("unreliable",), phrase)
     return Tile("Capacity", "capacity", number, "plain", () if found.confirmed else ("not confirmed",), phrase)
 
 

@@ -182,6 +182,14 @@ def generator_limit_note(result: ScenarioResult) -> str:
     return "" if bound is None else f"{bound.bottleneck.label} for {bound.seconds} s: {bound.reason}"
 
 
+def bottleneck_numbers_note(result: ScenarioResult) -> str:
+    """Give one run's measurements behind a remark on this machine that several runs share."""
+    if (bound := result.generator_bound) is not None:
+        return f"limited for {bound.seconds} s: {bound.reason}"
+    machine = result.machine
+    return "" if machine is None or machine.filled_by is None else machine.users_text
+
+
 def first_seconds_line(result: ScenarioResult) -> str:
     """Compare a run's first seconds with the rest; empty unless they were a warm-up or `first_seconds_differ`."""
     first = result.outcome.opening

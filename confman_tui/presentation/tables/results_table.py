@@ -98,7 +98,7 @@ def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNames) -> 
         ]
         texts += [*notes.read_distribution_notes(result, name_of), *notes.redirect_notes(result)]
         if len(results) > 1:  # a single run has these in its warnings and tables
-            texts += [notes.users_note(result), notes.full_machine_note(result), notes.generator_limit_note(result)]
+            texts += [notes.users_note(result), notes.bottleneck_numbers_note(result)]
             texts.append(", ".join(f"{label} {value}" for label, value in further_metric_texts(result)))
             texts += notes.read_outage_texts(result.availability, result.outcome.reads_ok > 0, name_of)
         found += [f"{one_line(result.name, 40)}: {text}" for text in texts if text]

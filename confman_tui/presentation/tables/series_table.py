@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from confman_tui.core.errors import Bottleneck
 from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
 from confman_tui.presentation.tables.table import Table
@@ -61,9 +60,10 @@ def trial_outcome_text(trial: Trial) -> str:
     if trial.outcome is TrialOutcome.SUSTAINED:
         return "✔ sustained"
     if trial.outcome is TrialOutcome.GENERATOR:
-        return f"▲ {trial.bottleneck.label}"
-    busy = f" ({Bottleneck.OTHER_PROGRAMS.label})" if trial.failed_on_busy_machine else ""
-    return f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}{busy}"
+        return "▲ inconclusive"
+    if trial.failed_on_busy_machine:
+        return f"▲ {trial.reason}"
+    return f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
 
 
 def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:

@@ -81,6 +81,7 @@ async def test_a_search_on_a_busy_machine_warns_at_once_and_ends_early(plant):
     assert ended.stderr.index("trials may not count") < ended.stderr.index("trial 2")
     assert sum(trial.failed_on_busy_machine for trial in found.trials) == 2
     assert "unreliable" in ended.stdout.splitlines()[0]
+    assert [line.split()[0] for line in ended.stdout.splitlines() if BUSY in line] == ["passed", "▲", "→"]
     assert (ended.exit_code, "--workers" in ended.stdout) == (0, False)
 
 
@@ -106,7 +107,10 @@ async def test_a_failure_far_below_a_sustained_rate_makes_a_busy_search_unreliab
     limit = [*[Trial(200, TrialOutcome.SUSTAINED)] * 2, *[Trial(208, TrialOutcome.OVERLOADED)] * 2]
     found = Capacity("p99 < 50 ms", "writes/s", (*outvoted, *limit))
     assert found.result_text.startswith("unreliable: sustains 200") is is_unreliable
-    assert found.result_text.endswith(f"{BUSY}: 30 writes/s failed, although 200 was sustained") is is_unreliable
+    assert (
+        found.result_text.endswith(f"{BUSY}: 30 writes/s was over the limit, although 200 was sustained")
+        is is_unreliable
+    )
 
 
 @pytest.mark.heavy
