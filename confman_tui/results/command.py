@@ -75,8 +75,12 @@ class CommandResult:
 
     @property
     def id_to_show(self) -> str:
-        """The ID of the saved run that has the worst reason of the verdict, or else of the last one; may be empty."""
-        ids = (*(reason.run_id for reason in self.verdict.reasons), *map(saved_id_of_part, reversed(self.parts)))
+        """The ID of the saved run that has the verdict's main reason: the first with that failure, or the latest with
+        that warning. Otherwise that of the last run, with which the command's own findings are saved. May be empty."""
+        verdict = self.verdict
+        reasons = verdict.failures or reversed(verdict.reasons)
+        ids = [reason.run_id for reason in reasons if reason.word == verdict.main_reason]
+        ids += map(saved_id_of_part, reversed(self.parts))
         return next(filter(None, ids), "")
 
     def has_later_result_like(self, result: AnyResult) -> bool:

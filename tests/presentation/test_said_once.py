@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.core.errors import Bottleneck
+from confman_tui.core.errors import EXIT_DATA_LOSS, Bottleneck, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -59,7 +59,7 @@ def test_a_long_session_fits_a_terminal():
     text = summary(*[run(500)] * 6, result(), drill(), search(TrialOutcome.SUSTAINED), findings=(between,))
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
-    assert text.startswith("▲ passed with warnings (stale reads) · 9 runs, 2 elections in them\n")
+    assert text.startswith("▲ passed with warnings (stale reads in #8) · 9 runs, 2 elections in them\n")
     assert re.findall(r"· (#\d), [\d.]+ s: node-\d elected in term", text) == ["#7", "#8"]
     assert "\n· between runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
     assert "#7 write-10u 88.0 110 12 1.62 ± 0.02 s 0" in unwrapped(text)
@@ -78,6 +78,21 @@ def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict(
     assert text.count("3 acknowledged writes lost") == 1
     assert "reads of #42: not linearizable" in text
     assert text.splitlines()[-1].startswith("✗ failed")
+
+
+def test_the_details_are_those_of_the_headline():
+    bound = result(generator_bound=GeneratorBound(3, "a busy core", "fewer users"))
+    lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
+    outside = Finding.of_reason(EXIT_DATA_LOSS, Reason("keys lost"), "keys were lost in a restart")
+
+    def headline_and_id(*runs, findings=()):
+        saved = tuple(replace(run, run_id=f"run-{number}") for number, run in enumerate(runs, 1))
+        command = CommandResult(saved, findings)
+        return session_page(command).head.badge.reason, command.id_to_show
+
+    assert headline_and_id(bound, bound, result()) == ("limited by this machine in #1, #2", "run-2")
+    assert headline_and_id(bound, lossy, bound) == ("3 writes lost in #2", "run-2")
+    assert headline_and_id(bound, result(), findings=(outside,)) == ("keys lost", "run-2")
 
 
 def test_runs_share_the_line_of_a_common_warning():

@@ -31,11 +31,12 @@ from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
 from confman_tui.results.timeline.incidents import time_in_run_text
 from confman_tui.results.tree import AnyResult, runs_in
-from confman_tui.results.verdict import reasons_of
+from confman_tui.results.verdict import reasons_of, reasons_of_part
 from confman_tui.wording.finding_text import read_statement, statement_text
 from confman_tui.wording.of_cluster import short_election_text
 
 _HEADING = ("run", "req/s", "p99 ms", "failed", "write downtime", "lost")
+_MAX_NAMED_RUNS = 3
 _NO_SPEED = (UNKNOWN_TEXT, UNKNOWN_TEXT)
 
 
@@ -63,13 +64,23 @@ def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
     subject = ", ".join(filter(None, (counted(len(rows), "run"), _leader_changes_text(command, len(leader_changes)))))
     return ResultPage(
         "session",
-        Headline(badge_of(verdict), subject_of(verdict, subject)),
+        Headline(badge_of(verdict, where=_blamed_runs_text(command, earlier_runs)), subject_of(verdict, subject)),
         **remark_fields(map(_shortened, remarks)),
         repeat_commands=tuple(dict.fromkeys(line for page in pages for line in page.repeat_commands)),
         sections=(Section.main(table),),
         brief_caveats=tuple(dict.fromkeys(caveat for page in pages for caveat in page.brief_caveats)),
         footer=tuple(dict.fromkeys(phrase for page in pages for phrase in page.footer)),
     )
+
+
+def _blamed_runs_text(command: CommandResult, earlier_runs: int) -> str:
+    """Name the runs that have the verdict's main reason, or count them if they are many."""
+    numbers = [
+        f"#{number}"
+        for number, part in enumerate(command.results, earlier_runs + 1)
+        if any(reason.word == command.verdict.main_reason for reason in reasons_of_part(command, part, ""))
+    ]
+    return ", ".join(numbers) if len(numbers) <= _MAX_NAMED_RUNS else counted(len(numbers), "run")
 
 
 def _leader_changes_text(command: CommandResult, count: int) -> str:
