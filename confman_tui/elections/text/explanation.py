@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
@@ -11,13 +13,26 @@ from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.record.delays import MIN_DELAY_S, DelayKind, ElectionDelay, delays_of
-from confman_tui.elections.record.times import ElectionTimes, downtime_start_s, origin_text, times_of
+from confman_tui.elections.record.times import downtime_start_s, origin_text, times_of
 from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text
 
 _MAX_DELAYS = 2
 _MAX_LISTED_TERMS = 3
 _SAME_MOMENT_S = 0.5
 _ROUTINE_DELAYS = frozenset({DelayKind.TIMEOUT, DelayKind.DETECTION, DelayKind.VOTING})
+
+
+class _Clause(NamedTuple):
+    """The words before and after a duration, which several elections may share."""
+
+    before: str
+    after: str = ""
+
+    def text(self, durations_s: Sequence[float]) -> str:
+        if not durations_s:
+            return self.before
+        bounds = dict.fromkeys((f"{min(durations_s):.2f}", f"{max(durations_s):.2f}"))
+        return f"{self.before} {'–'.join(bounds)} s{self.after}"
 
 
 def explanation_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
@@ -30,12 +45,51 @@ def explanation_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if is_only_stall(election):
         sentences = [start, f"{name_of(election.old_leader)} stayed the leader, so there was no election"]
     else:
-        times = times_of(election)
-        time = "; then ".join(_delay_text(delay, times, name_of) for delay in _main_delays(delays_of(election)))
-        sentences = [start, time[:1].upper() + time[1:]]
+        time = "; then ".join(clause.text([seconds]) for clause, seconds in _delay_clauses(election, name_of))
+        sentences = [start, _capitalized(time)]
     if (downtime_start_s(election) or 0.0) > 0:  # or else the election would seem longer than its downtime allows
         sentences.append(downtime_start_text(election))
     return " ".join(f"{sentence}." for sentence in sentences if sentence)
+
+
+def shared_explanations(elections: Mapping[int, Election], name_of: NodeNames) -> dict[tuple[int, ...], str]:
+    """Explain numbered elections with each sentence once. Return the texts by the numbers for which they hold."""
+    if len(elections) == 1:
+        return {(number,): text for number, one in elections.items() if (text := explanation_text(one, name_of))}
+    numbers: defaultdict[_Clause, list[int]] = defaultdict(list)
+    durations_s: defaultdict[_Clause, list[float]] = defaultdict(list)
+    for number, election in elections.items():
+        for clause, seconds in _shareable_clauses(election, name_of):
+            if number not in numbers[clause]:
+                numbers[clause].append(number)
+            if seconds is not None:
+                durations_s[clause].append(seconds)
+    sentences: defaultdict[tuple[int, ...], list[str]] = defaultdict(list)
+    for clause, sharing in numbers.items():
+        sentences[tuple(sharing)].append(f"{clause.text(durations_s[clause])}.")
+    return {sharing: " ".join(texts) for sharing, texts in sentences.items()}
+
+
+def _shareable_clauses(election: Election, name_of: NodeNames) -> Iterator[tuple[_Clause, float | None]]:
+    """Yield the sentences of `explanation_text` with their durations, and with the leaders' roles for their names."""
+    if election.fault is None or election.is_restart or not election.events:
+        if text := explanation_text(election, name_of):
+            yield _Clause(text.removesuffix(".")), None
+        return
+    is_on_leader = election.fault.node == election.old_leader
+    names = NodeNames({election.fault.node: "The leader"}) if is_on_leader else name_of
+    yield _Clause(_start_text(election, names)), None
+    if is_only_stall(election):
+        yield _Clause("The leader stayed, so there was no election"), None
+    else:
+        for clause, seconds in _delay_clauses(election, name_of, names_winner=False):
+            yield _Clause(_capitalized(clause.before), clause.after), seconds
+    if (start_s := downtime_start_s(election) or 0.0) > 0:
+        yield _Clause("Write downtime began about", f" after {origin_text(election)}"), start_s
+
+
+def _capitalized(text: str) -> str:
+    return text[:1].upper() + text[1:]
 
 
 def downtime_start_text(election: Election) -> str:
@@ -96,57 +150,66 @@ def _main_delays(delays: Sequence[ElectionDelay]) -> list[ElectionDelay]:
     return [delay for delay in delays if delay in chosen]
 
 
-def _phase_text(delay: ElectionDelay, times: ElectionTimes, node: str) -> str:
-    """Word a delay that is one of the election's phases with that phase's length; empty for any other."""
-    if times.elected_s is None:
-        return ""
-    if delay.kind is DelayKind.VOTING and times.detection_s is not None:
-        voting_s = times.elected_s - times.detection_s
-        return f"voting took {voting_s:.2f} s" if abs(voting_s - delay.seconds) < MIN_DELAY_S else ""
-    if delay.kind is not DelayKind.SLOW_LEADER or times.serving_s is None:
-        return ""
-    if times.first_write_s is not None and abs(times.first_write_s - times.elected_s - delay.seconds) < MIN_DELAY_S:
-        return f"the winner, {node}, was slow to take writes, which cost {times.first_write_s - times.elected_s:.2f} s"
-    return f"the winner, {node}, was slow to serve, which cost {times.serving_s - times.elected_s:.2f} s"
+def _delay_clauses(
+    election: Election, name_of: NodeNames, *, names_winner: bool = True
+) -> Iterator[tuple[_Clause, float]]:
+    """Yield the main delays with their seconds. One that is a phase of the election has that phase's length."""
+    times = times_of(election)
+    for delay in _main_delays(delays_of(election)):
+        node = "a member" if delay.node is None else name_of(delay.node)
+        winner = f"the winner, {node}," if names_winner else "the winner"
+        clause = _delay_clause(delay, node, winner)
+        seconds = delay.seconds
+        if times.elected_s is None:
+            pass
+        elif delay.kind in (DelayKind.TIMEOUT, DelayKind.DETECTION):
+            seconds = min(seconds, times.elected_s)
+        elif delay.kind is DelayKind.VOTING and times.detection_s is not None:
+            if abs(times.elected_s - times.detection_s - seconds) < MIN_DELAY_S:
+                clause = _Clause("voting took", clause.after)
+                seconds = times.elected_s - times.detection_s
+        elif delay.kind is DelayKind.SLOW_LEADER and times.serving_s is not None:
+            if times.first_write_s is not None and abs(times.first_write_s - times.elected_s - seconds) < MIN_DELAY_S:
+                clause = _Clause(f"{winner} was slow to take writes, which cost")
+                seconds = times.first_write_s - times.elected_s
+            else:
+                seconds = times.serving_s - times.elected_s
+        if delay.kind is not DelayKind.SLOW_LEADER or None not in (times.elected_s, times.serving_s):
+            yield clause, seconds
 
 
-def _delay_text(delay: ElectionDelay, times: ElectionTimes, name_of: NodeNames) -> str:
+def _delay_clause(delay: ElectionDelay, node: str, winner: str) -> _Clause:
     """Return a clause that does not begin with a node's name, since its first letter may become a capital."""
-    length = f"{delay.seconds:.2f} s"
-    if delay.kind in (DelayKind.TIMEOUT, DelayKind.DETECTION) and times.elected_s is not None:
-        length = f"{min(delay.seconds, times.elected_s):.2f} s"
-    node = "a member" if delay.node is None else name_of(delay.node)
     terms = _terms_text(delay.terms)
     splits = f", with at least {counted(len(delay.terms), 'split vote')}" if delay.terms else ""
     match delay.kind:
         case DelayKind.NO_QUORUM:
-            return f"for {length}, too many voters were away for a quorum"
+            return _Clause("for", ", too many voters were away for a quorum")
         case DelayKind.AFTER_QUORUM:
-            return f"it took {length} from the return of a quorum to the win{splits}"
+            return _Clause("it took", f" from the return of a quorum to the win{splits}")
         case DelayKind.TIMEOUT if delay.node is not None:
-            return f"waiting for election timeouts took {length} ({node} timed out first, but failed its pre-vote)"
+            return _Clause("waiting for election timeouts took", f" ({node} timed out first, but failed its pre-vote)")
         case DelayKind.TIMEOUT:
-            return f"waiting for the election timeout took {length}"
+            return _Clause("waiting for the election timeout took")
         case DelayKind.DETECTION:
-            return f"it took {length} until a follower gave up the leader"
+            return _Clause("it took", " until a follower gave up the leader")
         case DelayKind.SPLIT_VOTE:
-            return f"{terms} had a split vote, which cost {length}"
+            return _Clause(f"{terms} had a split vote, which cost")
         case DelayKind.OLDER_LOG:
-            return f"candidate {node} was rejected for its older log, which cost {length}"
+            return _Clause(f"candidate {node} was rejected for its older log, which cost")
         case DelayKind.NO_WINNER:
-            return f"{terms} had no winner, which cost {length}"
+            return _Clause(f"{terms} had no winner, which cost")
         case DelayKind.NO_WINNER_SEEN:
-            return f"no winner was seen in {terms}, which cost {length}"
+            return _Clause(f"no winner was seen in {terms}, which cost")
         case DelayKind.WINNER_FELL:
-            return f"the winner of {terms}, {node}, lost its leadership again, which cost {length}"
+            return _Clause(f"the winner of {terms}, {node}, lost its leadership again, which cost")
         case DelayKind.SILENT_NODE:
             waits = ("one wait", "two waits", "three waits")[delay.count - 1]
-            return f"{waits} for {node}, which was silent, took {length}"
+            return _Clause(f"{waits} for {node}, which was silent, took")
         case DelayKind.VOTING:
-            voting = _phase_text(delay, times, node) or f"the campaigns took {length}"
-            return voting + (f" and {delay.count} terms" if delay.count > 1 else "") + splits
+            return _Clause("the campaigns took", (f" and {delay.count} terms" if delay.count > 1 else "") + splits)
         case DelayKind.SLOW_LEADER:
-            return _phase_text(delay, times, node)
+            return _Clause(f"{winner} was slow to serve, which cost")
 
 
 def _terms_text(terms: Sequence[int]) -> str:

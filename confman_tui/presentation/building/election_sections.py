@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import takewhile
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import counted
+from confman_tui.core.text.numbers import counted, name_list, plural_s
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.details import detail_sentences, what_to_try_text
-from confman_tui.elections.text.explanation import explanation_text
+from confman_tui.elections.text.explanation import shared_explanations
 from confman_tui.elections.text.of_diagnosis import with_advice
 from confman_tui.elections.text.of_traits import shared_text
 from confman_tui.presentation.graphs.of_election import election_picture, number_and_count
@@ -26,6 +27,7 @@ MAX_PICTURED_EVENTS = 2000
 """With `MAX_PICTURES`, this keeps a run's elections at about a megabyte of its report."""
 _BRIEF_EXPLANATIONS = 3
 _BRIEF_LEADER_CHANGES = 5
+_MAX_NAMED_ROUNDS = 5
 
 
 def elections_section(elections: Sequence[Election], names: NodeNames) -> Section:
@@ -99,17 +101,27 @@ def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNam
 
 
 def rounds_section(rounds: Sequence[DrillRound], names: NodeNames, *, explained: bool) -> Section:
-    """Return a drill's rounds. If ``explained``, the brief table explains the longest elections, the longest first."""
-    notes = []
-    elections = []
-    for round_ in rounds:
-        if explained and round_.election is not None and (explanation := explanation_text(round_.election, names)):
-            notes.append(f"round {round_.number}: {explanation}")
-            elections.append(round_.election)
-    longest = [notes[index] for index in _longest_first(elections)[:_BRIEF_EXPLANATIONS]]
+    """Return a drill's rounds. If ``explained``, the brief table says what their elections share, and then what sets
+    the longest apart, in the order of the rounds."""
+    elections = {round_.number: round_.election for round_ in rounds if explained and round_.election is not None}
+    texts = shared_explanations(elections, names)
+    cost_s = {numbers: max(election_cost_s(elections[number]) for number in numbers) for numbers in texts}
+    longest = sorted(texts, key=lambda numbers: cost_s[numbers], reverse=True)[:_BRIEF_EXPLANATIONS]
+    shown = sorted(longest, key=lambda numbers: (len(numbers) < len(elections), numbers))
+    notes = [f"{_rounds_text(numbers, len(rounds))}: {texts[numbers]}" for numbers in shown]
+    # what explains the longest election never gives way
+    spare = list(takewhile(lambda numbers: cost_s[numbers] < cost_s[longest[0]], reversed(shown)))
     brief = brief_rounds_table(rounds, names)
-    section = Section.main(rounds_table(rounds, names), replace(brief, notes=[*brief.notes, *longest]), may_be_cut=True)
-    return replace(section, spare_notes=len(longest[1:]))
+    section = Section.main(rounds_table(rounds, names), replace(brief, notes=[*brief.notes, *notes]), may_be_cut=True)
+    return replace(section, spare_notes=len(spare))
+
+
+def _rounds_text(numbers: Sequence[int], total: int) -> str:
+    if len(numbers) == total > 1:
+        return "each round"
+    if len(numbers) > _MAX_NAMED_ROUNDS:
+        return f"{len(numbers)} of {total} rounds"
+    return f"round{plural_s(len(numbers))} {name_list(map(str, numbers))}"
 
 
 def _longest_first(elections: Sequence[Election]) -> list[int]:
