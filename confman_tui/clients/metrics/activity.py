@@ -99,6 +99,8 @@ class HealthMetrics:
     """The node's cumulative count of commits."""
     live_peers: tuple[str, ...] | None = None
     """IDs of the members that the node is connected to."""
+    fsync_period_s: float | None = None
+    """The seconds that `fsync_p99_ms` covers; 0 for the whole time since the node started, and None if unknown."""
 
 
 @dataclass(frozen=True, slots=True)

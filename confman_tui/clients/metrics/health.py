@@ -36,7 +36,11 @@ class HealthReader:
             window.clear()  # the node has restarted
         while len(window) > 1 and window[0][0] < at - FSYNC_WINDOW_S:
             window.popleft()
-        base = window[0][1] if window and fsyncs.count - window[0][1].count >= MIN_FSYNCS else Histogram()
+        base = Histogram()
+        period_s = 0.0
+        if window and fsyncs.count - window[0][1].count >= MIN_FSYNCS:
+            base_at, base = window[0]
+            period_s = at - base_at
         if fsyncs.buckets:
             p99, latest = p99_between(base, fsyncs), p99_between(window[-1][1], fsyncs) if window else None
         else:
@@ -46,6 +50,7 @@ class HealthReader:
         return HealthMetrics(
             fsync_p99_ms=p99,
             fsyncs=fsyncs.count - base.count,
+            fsync_period_s=period_s if fsyncs.buckets else None,
             latest_fsync_p99_ms=latest,
             quota_bytes=_first_sample_value(body, series.quota),
             commits=_first_sample_value(body, series.commits),

@@ -127,5 +127,6 @@ def health_through_balancer(
         quota_bytes=vitals.quota_bytes or reports.metrics.quota_bytes,
         fsync_p99_ms=reports.metrics.fsync_p99_ms,
         fsyncs=reports.metrics.fsyncs,
+        fsync_period_s=reports.metrics.fsync_period_s,
         evidence=evidence,
     )

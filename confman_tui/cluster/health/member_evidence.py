@@ -129,6 +129,7 @@ class MemberAssessor:
             quota_bytes=vitals.quota_bytes or reports.metrics.quota_bytes,
             fsync_p99_ms=metrics.fsync_p99_ms,
             fsyncs=metrics.fsyncs,
+            fsync_period_s=metrics.fsync_period_s,
             latest_fsync_p99_ms=metrics.latest_fsync_p99_ms,
             latency_ms=None if node.latency_s is None else node.latency_s * 1000,
         )

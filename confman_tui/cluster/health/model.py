@@ -106,6 +106,8 @@ class MemberHealth:
     fsync_p99_ms: float | None = None
     fsyncs: int = 0
     """The number of fsyncs from which ``fsync_p99_ms`` was computed."""
+    fsync_period_s: float | None = field(default=None, kw_only=True)
+    """See `HealthMetrics.fsync_period_s`."""
     latest_fsync_p99_ms: float | None = None
     """The fsync p99 between the last two scrapes of the member's metrics."""
     latency_ms: float | None = None

@@ -53,7 +53,12 @@ def check_limits(member: MemberHealth, limits: HealthLimits) -> Iterator[HealthF
     if (limit := limits.fsync_p99_ms) and member.fsyncs >= MIN_FSYNCS and p99_ms > limit.warning:
         severity = _severity_of(p99_ms, limit)
         yield of_members.SlowFsync(
-            members=about, severity=severity, p99_ms=p99_ms, limit_ms=limit.warning, system_advice=limit.advice
+            members=about,
+            severity=severity,
+            p99_ms=p99_ms,
+            limit_ms=limit.warning,
+            period_s=member.fsync_period_s,
+            system_advice=limit.advice,
         )
 
 

@@ -64,7 +64,7 @@ class MetricsHistory:
 
     def current(self, node: str, now: float, *, is_silent: bool = False) -> NodeActivity:
         """Return each metric over the period that the dashboard shows for it. Of a node that is silent or has no fresh
-        scrape, only the session's trouble is left."""
+        scrape, only the session's trouble is left. The result's own period is that of its timings."""
         session = [self.totals[node]] if node in self.totals else []
         recent: list[NodeActivity] = []
         minute: list[NodeActivity] = []
@@ -77,7 +77,9 @@ class MetricsHistory:
             counted = session if metric.is_trouble else minute
             if spans := counted if metric.source is MetricSource.COUNTER else recent:
                 values[name] = aggregate(metric, spans)
-        return NodeActivity(now, now, **values)
+        if not recent:
+            return NodeActivity(now, now, **values)
+        return NodeActivity(recent[-1].since, recent[0].until, **values)
 
     def spans(self, node: str, since: float, until: float) -> list[NodeActivity]:
         """Return the whole spans (1 to 5 s each) that overlap the period, the latest first."""

@@ -21,8 +21,12 @@ def timeout_range_text(election_timeout_ms: Sequence[int] | None) -> str:
 
 
 def timing_text(election_timeout_ms: Sequence[int] | None, heartbeat_ms: int | None, rtt_ms: int | None = 0) -> str:
-    """Format timings as ``election timeout 1000–2000 ms, heartbeat 100 ms, RTT 50 ms``, omitting unset ones."""
-    times = {"election timeout": timeout_range_text(election_timeout_ms), "heartbeat": heartbeat_ms, "RTT": rtt_ms}
+    """Format timings as ``election timeout 1000–2000 ms, heartbeat interval 100 ms``, omitting unset ones."""
+    times = {
+        "election timeout": timeout_range_text(election_timeout_ms),
+        "heartbeat interval": heartbeat_ms,
+        "RTT": rtt_ms,
+    }
     return ", ".join(f"{name} {ms} ms" for name, ms in times.items() if ms)
 
 

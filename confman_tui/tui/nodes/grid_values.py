@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, GridGroup
+from confman_tui.cluster.health.findings.of_members import fsync_period_text
 from confman_tui.cluster.health.model import MemberHealth, Problem
 from confman_tui.cluster.metrics.history import SLOW_MS
 from confman_tui.cluster.metrics.readings import NodeReadings
@@ -141,17 +142,22 @@ class NodeValues:
             elif value or not metric.is_scraped:
                 problem = _PROBLEM_BY_METRIC.get(metric.name)
                 is_problem = metric.is_trouble or (problem is not None and self._has_problem(problem))
-                yield self._cell(metric.label, metric.format(value), is_problem=is_problem)
+                text = metric.format(value)
+                if problem is Problem.SLOW_FSYNC and self.member is not None:
+                    text += fsync_period_text(self.member.fsync_period_s)
+                yield self._cell(metric.label, text, is_problem=is_problem)
 
     def _durations(self, name: str, durations: Durations) -> Iterator[NamedValue]:
-        if durations.mean_ms is None:
+        activity = self._readings.activity
+        if durations.mean_ms is None or activity is None:
             return
-        yield self._cell(name, short_milliseconds(durations.mean_ms))
+        period = f"over {max(activity.until - activity.since, 1):.0f} s"
+        yield self._cell(name, f"{short_milliseconds(durations.mean_ms)} {period}")
         peak = short_milliseconds(durations.peak_ms)
         is_slow = durations.slowest_over_ms >= SLOW_MS
         if durations.p99_ms is None:
-            yield self._cell(f"{name} max", f"≤ {peak}", is_problem=is_slow)
-        else:
+            yield self._cell(f"{name} max", f"≤ {peak} {period}", is_problem=is_slow)
+        else:  # the node computes it, over a period that it does not report
             yield self._cell(f"{name} p99", peak, is_problem=is_slow)
 
     def _resources(self) -> Iterator[NamedValue]:

@@ -115,7 +115,15 @@ class SlowFsync(HealthFinding, frozen=True, kw_only=True):
     kind: Problem = Problem.SLOW_FSYNC
     p99_ms: float
     limit_ms: float
+    period_s: float | None = None
 
     def sentence(self, words: Phrasing) -> str:
-        measured = f"{self.p99_ms:.1f} ms (should be under {self.limit_ms:g} ms)"
+        measured = f"{self.p99_ms:.1f} ms{fsync_period_text(self.period_s)} (should be under {self.limit_ms:g} ms)"
         return f"{words.names(self.members)}'s WAL fsync p99 {words.is_} {measured}"
+
+
+def fsync_period_text(period_s: float | None) -> str:
+    """Word `HealthMetrics.fsync_period_s` after a space; empty if it is unknown."""
+    if period_s is None:
+        return ""
+    return f" over {max(period_s, 1):.0f} s" if period_s else " since its start"
