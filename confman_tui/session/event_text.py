@@ -13,7 +13,7 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, parts_text_with_advice
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.findings.health_finding import Phrasing
-from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
@@ -462,11 +462,24 @@ def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], li
     return raised, cleared
 
 
+def responding_again_text(health: ClusterHealth) -> str:
+    """Say that the cluster is no longer unreachable, for which one node is enough."""
+    polled = [member for member in health.members if member.endpoint is not None]
+    responding = sum(bool(member.evidence.responds) for member in polled)
+    if responding == len(polled):
+        return "the nodes respond again"
+    return f"{responding} of {len(polled)} nodes {'responds' if responding == 1 else 'respond'} again"
+
+
 def _health_line(event: HealthChanged, words: Phrasing) -> EventLine | None:
     raised, cleared = logged_health_changes(event)
     sentences = "; ".join(finding.sentence(words) for finding in raised)
     texts = [f"{sentences}. {words.quote(raised[0].advice)}"] if raised else []
-    texts += [f"Cleared: {finding.sentence(words)}." for finding in cleared]
+    for finding in cleared:
+        if finding.kind is Problem.UNREACHABLE:
+            texts.append(f"{responding_again_text(event.health).capitalize()}.")
+        else:
+            texts.append(f"Cleared: {finding.sentence(words)}.")
     if not raised or raised[0].severity is Severity.INFO:
         return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
     glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)

@@ -9,6 +9,7 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.of_members import SlowFsync
 from confman_tui.cluster.health.model import ClusterHealth, Severity
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.history.write_verdict import Verification
 from confman_tui.session import events
 from confman_tui.tui.state.event_log import log_line_for
 from confman_tui.tui.state.ongoing import present_level
@@ -46,6 +47,20 @@ def test_a_run_that_lost_writes_is_not_listed_as_passed_and_stays_red():
     line = log_line_for(events.ScenarioEnded(lost), NAMES, (), story.START)
     assert line.titles[0] == "write-10u failed"
     assert present_level(line, initial_state(())) is events.Level.ERROR
+
+
+@pytest.mark.parametrize(
+    ("verification", "title"),
+    [
+        (Verification(acknowledged=9, checked=9, stale=2), "0 lost, 2 stale at first"),
+        (Verification(acknowledged=9, checked=9, read_errors=1), "0 lost, 1 read error"),
+        (Verification(acknowledged=9, checked=9, stale=2, lost=1), "1 write lost"),
+        (Verification(acknowledged=9, checked=5, unread=4), "writes not checked"),
+        (Verification(acknowledged=9, asked=False), "writes not verified"),
+    ],
+)
+def test_a_read_back_is_listed_by_what_it_found(verification, title):
+    assert log_line_for(events.VerificationEnded("write-1u", verification), NAMES, (), story.START).titles[-1] == title
 
 
 def test_the_end_of_a_drills_load_does_not_say_that_the_drill_passed():

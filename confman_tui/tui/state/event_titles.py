@@ -10,10 +10,11 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.model import HealthFinding, Problem
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.core.text.numbers import name_list
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import event_text, events
@@ -88,6 +89,8 @@ def _fact_titles(fact: Fact, names: NodeNames) -> Titles:
 
 def _health_titles(event: events.HealthChanged, words: Phrasing) -> Titles:
     raised, cleared = event_text.logged_health_changes(event)
+    if not raised and any(finding.kind is Problem.UNREACHABLE for finding in cleared):
+        return (event_text.responding_again_text(event.health),)
     findings = raised or cleared
     ending = "" if raised else " cleared"
     problems = dict.fromkeys(map(_problem_text, findings))
@@ -157,7 +160,7 @@ def _check_titles(event: events.Event, names: NodeNames) -> Titles:
         case events.CheckEnded(scenario, finding):
             return _of_scenario(scenario, _finding_title(finding))
         case events.VerificationEnded(scenario, result):
-            return _of_scenario(scenario, _finding_title(durability_finding(result)))
+            return _of_scenario(scenario, _finding_title(durability_finding(result)) or _read_back_title(result))
         case events.ReadsJudged(scenario, verdict):
             return _of_scenario(scenario, _finding_title(reads_finding(verdict, strict=event.strict)))
         case events.LateWritesFound(scenario):
@@ -173,10 +176,22 @@ def _check_titles(event: events.Event, names: NodeNames) -> Titles:
 
 
 def _finding_title(finding: Finding) -> str:
+    """Return "" for a warning without a label, since only its sentence says what happened."""
     if finding.status is FindingStatus.PASSED:
         return f"{finding.check} passed"
-    return finding_label(finding) or f"{finding.check} {finding.status}"
+    return finding_label(finding) if finding.affects_verdict else ""
+
+
+def _read_back_title(verification: Verification) -> str:
+    """Say why a read-back that found no violation has not simply passed."""
+    if not verification.conclusive:
+        return "no write to check" if verification.asked else "writes not verified"
+    if verification.without:
+        return f"0 lost, {counted(len(verification.without), 'node')} not read"
+    if verification.read_errors:
+        return f"0 lost, {counted(verification.read_errors, 'read error')}"
+    return f"0 lost, {verification.stale:,} stale at first"
 
 
 def _of_scenario(scenario: str, text: str) -> Titles:
-    return f"{scenario}: {text}", text
+    return (f"{scenario}: {text}", text) if text else ()

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
-from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.health.model import ClusterHealth, Problem
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.cluster.node_usage import NodeUsage
@@ -186,6 +186,12 @@ class UiState:
     def is_offline(self) -> bool:
         """Whether there is no cluster to use: it was lost, or has not been found yet."""
         return self.phase is Phase.OFFLINE or (not self.cluster_found and self.phase in (Phase.STARTING, Phase.FINDING))
+
+    @property
+    def is_unreachable(self) -> bool:
+        """Whether the worst that is known of the cluster's health is that no node responds."""
+        findings = () if self.health is None else self.health.findings
+        return bool(findings) and findings[0].kind is Problem.UNREACHABLE
 
     @property
     def known_names(self) -> NodeNames:

@@ -25,7 +25,7 @@ class Header(FrameLines):
         if frame.replay is not None:
             name = header_parts.replay_badge(frame.replay, theme)
         own = header_parts.generator_status(frame, theme) if state.watch_summary is None else []
-        health = _health_parts(state.health, theme)
+        health = [] if state.is_unreachable else _health_parts(state.health, theme)  # the second line says it
         first = fit_line(
             width,
             [name, *health, *header_parts.cluster_summary(state, theme), *header_parts.polling_interval(state, theme)],
@@ -42,7 +42,7 @@ class Header(FrameLines):
             right = [header_parts.election_counts(state.watch_summary, theme)]
         is_away = state.view is not None and state.view.is_away
         if not is_away and (blocked := _unavailable_badge(state.health, theme)) is not None:
-            left = [blocked, header_parts.leader_status(state, theme)]
+            left = [blocked] if state.is_unreachable else [blocked, header_parts.leader_status(state, theme)]
         left += header_parts.failed_nodes(frame, theme)
         if height == 1 and frame.replay is not None:
             left = [name, *left]
@@ -82,7 +82,9 @@ def _unavailable_badge(health: ClusterHealth | None, theme: ThemeStyles) -> Part
     leaderless = (Problem.NO_LEADER, Problem.NO_QUORUM, Problem.LEADER_NOT_LISTED)
     if health is None or health.state is not Health.UNAVAILABLE or health.findings[0].kind in leaderless:
         return None
-    if (kind := health.findings[0].kind) is not Problem.ALARM:
+    if (kind := health.findings[0].kind) is Problem.UNREACHABLE:
+        return Part(" ✕ unreachable from here ", theme.badge(theme.alarm), short=" ✕ unreachable ")
+    if kind is not Problem.ALARM:
         return Part(f" ✕ {kind.label.upper()} ", theme.badge(theme.alarm))
     alarms = ", ".join(health.alarms)
     return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", theme.badge(theme.alarm), short=f" ✕ {alarms} ")

@@ -261,7 +261,7 @@ def activity_parts(frame: Frame, theme: ThemeStyles, width: int) -> list[Part]:
     if state.phase in (Phase.IDLE, Phase.CLOSED):
         return [Part(word, theme.dim, rank=PartRank.SUPPORTING)]
     if state.phase is Phase.OFFLINE:
-        return [Part("offline", f"bold {theme.alarm}", rank=PartRank.PRIMARY)]
+        return [] if state.is_unreachable else [Part("offline", f"bold {theme.alarm}", rank=PartRank.PRIMARY)]
     parts = [Part(f"▸ {word}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
     parts += _phase_progress_parts(frame, theme, width, bar_rank=PartRank.EXTRA)
     parts += _next_scenario_parts(state, theme)

@@ -6,7 +6,6 @@ from dataclasses import replace
 
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import clock_time
-from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.tables.result_notes import user_range_text
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.model import Change, ScenarioResult
@@ -50,7 +49,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     if row.status is RowStatus.RUNNING and row.start_event is not None:
         fields |= _running_fields(frame, row, row.start_event)
     elif row.result is not None and row.verdict is not None:
-        fields["time"] = f"{badge_of(row.verdict).glyph} {row.result.duration_s:.1f} s"
+        fields["time"] = f"{row.result.duration_s:.1f} s"
         fields |= _result_fields(row.result)
     else:
         return fields

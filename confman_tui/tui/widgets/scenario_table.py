@@ -248,6 +248,12 @@ class ScenarioTable(FrameLines, can_focus=True):
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
         marker = RUNNING_MARKER if running else "  "
+        styles = {"failed": f"bold {theme.alarm}"} if row.failures else {}
+        if row.verdict is not None and row.status not in (RowStatus.RUNNING, RowStatus.QUEUED):
+            badge = badge_of(row.verdict)
+            marker = f"{badge.glyph} "
+            if row.verdict.reasons:
+                styles["scenario"] = verdict_style(badge, theme)
         fields["scenario"] = marker + row.name
         values = (
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
@@ -255,11 +261,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         )
         is_current = row.status is not RowStatus.NOT_RUN and row.history is None
         base = theme.accent if running else (theme.text if is_current else theme.dim)
-        styles = {"failed": f"bold {theme.alarm}"} if row.failures else {}
         if (change := throughput_change_of(row.result)) is not None:
             styles["change"] = change_style(change, theme)
-        if row.verdict is not None and row.verdict.reasons:
-            styles["time"] = verdict_style(badge_of(row.verdict), theme)
         return table_line(values, columns, f"bold {theme.accent}", base, width, tuple(styles.items()))
 
 
