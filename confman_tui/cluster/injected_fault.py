@@ -11,6 +11,9 @@ SAME_ONSET_S = 1.0
 """An outage that begins within this time of a fault begins with it: requests may be in flight or late."""
 BY_USER = "you"
 """The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
+BY_OTHERS = "someone else"
+"""The value of `Fault.by` when a supervisor such as systemd, or an operator, undid the fault. It is not shown, since
+that operator may be the user."""
 BY_EXIT = "exit"
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.injected_fault import BY_OTHERS, Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
@@ -18,8 +18,6 @@ from confman_tui.settings.faults.kinds import (
 )
 from confman_tui.systems.vitals import HealthLimits
 
-BY_OTHERS = "someone else"
-"""The value of `Fault.by` when a supervisor such as systemd, or an operator, undid the fault."""
 _REJOIN_ELECTION_WINDOW_S = 5.0
 """For this long after an undo, the rejoining node may cause an election with its higher term."""
 

@@ -18,7 +18,6 @@ _Note = TypeVar("_Note", bound=Note)
 AT_RUN_END = "at the end of the run"
 RUN_AGAIN = "run it again to its end"
 MEASURE_PRECISELY = "measure more precisely, with more writes on an idle machine, or raise the limit"
-REMOVE_THE_CAUSE = "remove the cause that it names, and run it again"
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,7 +30,6 @@ from confman_tui.results.tree import ran_own_cluster
 from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
 from confman_tui.wording.base import (
-    REMOVE_THE_CAUSE,
     Advice,
     AdviceContext,
     NoteWording,
@@ -40,7 +39,7 @@ from confman_tui.wording.base import (
     nodes_text,
 )
 
-_NOT_INJECTED = Advice(Reason.FAULT_NOT_INJECTED, REMOVE_THE_CAUSE)
+_NOT_INJECTED = Advice(Reason.FAULT_NOT_INJECTED, "check the fault's target, and that every node is up before it")
 _LEFT_DOWN = Advice(label_of(Reason.NODE_LEFT_DOWN), "bring the node back before the run ends")
 _NOT_RECOVERED = Advice(Reason.NOT_RECOVERED, "read the node's log; raise --wait for a slow start")
 
@@ -173,13 +172,13 @@ class GracefulKillWording(Wording[GracefulKill]):
 
 
 class ReturnedEarlyWording(Wording[ReturnedEarly]):
-    advice = Advice("node returned early", "turn its supervisor off for the run")
+    advice = Advice(label_of(ReturnedEarly.word), "if a supervisor restarted it, turn that off for the run")
     resumed = advice.unless("its process had not ended", "find out what else undid the fault")
 
     def sentence(self, found: ReturnedEarly, names: NodeNames) -> str:
         when = f"{found.seconds:.1f} s after it was {PAST_TENSE[found.fault]}"
-        who = "a supervisor may have restarted it" if found.fault.ends_process else "someone else resumed it"
-        return f"{nodes_text(found, names)} returned early, {when}: {who}"
+        undone = "restarted" if found.fault.ends_process else "resumed"
+        return f"{nodes_text(found, names)} was {undone} {when}, not by this program"
 
     def advice_on(self, found: ReturnedEarly, context: AdviceContext) -> Advice:
         return self.advice if found.fault.ends_process else self.resumed

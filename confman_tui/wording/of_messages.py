@@ -6,14 +6,14 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
 from confman_tui.history.statement import Quote
 from confman_tui.results.reasons.statements import NotCheckedAgain, RunDidNotPass
-from confman_tui.wording.base import REMOVE_THE_CAUSE, Advice, NoteWording, Wording
+from confman_tui.wording.base import Advice, NoteWording, Wording
 from confman_tui.wording.of_runs import SEARCH_AGAIN
 
-ON_ANY_REASON = Advice("verdict", REMOVE_THE_CAUSE)
+ON_ANY_REASON = Advice("verdict", "")
 ON_FAILED_RUN = Advice("failed", "see why with `confman-tui runs show`, and a failed run's ID")
 ON_UNLIKE_RUNS = Advice("not comparable", "run both sides with the same settings")
 ON_MESSAGES = (
-    Advice(Reason.ABORTED, REMOVE_THE_CAUSE),
+    Advice(Reason.ABORTED, ""),
     Advice(Reason.OWN_BUG, "report it, with the file of its traceback"),
     Advice(Reason.FILES_NOT_WRITTEN, "free some space, or choose another --output-dir"),
     Advice(Reason.LIMIT_NOT_FOUND, SEARCH_AGAIN),
@@ -39,7 +39,7 @@ class QuoteWording(Wording[Quote]):
 
 
 class NotCheckedAgainWording(Wording[NotCheckedAgain]):
-    advice = ON_ANY_REASON
+    advice = ON_ANY_REASON.unless("it was not checked again", ON_FAILED_RUN.text)
 
     def sentence(self, found: NotCheckedAgain, names: NodeNames) -> str:
         return f"as recorded, not checked again: {names.in_quoted_text(found.text)}"

@@ -15,7 +15,6 @@ from confman_tui.checks.progress.progress_statements import (
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.wording.base import (
-    REMOVE_THE_CAUSE,
     RUN_AGAIN,
     Advice,
     AdviceContext,
@@ -111,7 +110,9 @@ class OperationFailsWording(Wording[OperationFails]):
 
 
 class ProgressUndecidedWording(Wording[ProgressUndecided]):
-    advice = Advice(ProgressUndecided.word, REMOVE_THE_CAUSE)
+    advice = Advice(
+        ProgressUndecided.word, "check the credentials and the rate limit for this client, and run it again"
+    )
     stopped = advice.unless("the run was stopped", RUN_AGAIN)
     next_fault = advice.unless("the next fault came first", "let that fault wait for `recovery` instead of a time")
 

@@ -21,7 +21,6 @@ from confman_tui.results.client_findings import (
 from confman_tui.results.findings import LocustfileProblem, LocustfileRan
 from confman_tui.results.reasons.statements import NeverSent, NoSuccess, RequestsHung, SearchThrottled
 from confman_tui.wording.base import (
-    REMOVE_THE_CAUSE,
     Advice,
     AdviceContext,
     NoteWording,
@@ -132,7 +131,7 @@ def _refused_requests(found: RefusedRequests, cause: Cause, what_happened: str, 
 
 
 class LocustfileRanWording(Wording[LocustfileRan]):
-    advice = Advice("locustfile", REMOVE_THE_CAUSE)
+    advice = Advice("locustfile", "try the file with `locust -f` alone")
     exception = advice.unless("it raised an exception", "fix the line that raised the exception, or catch it there")
     own_exit_code = advice.unless("it set an exit code", "see why the locustfile sets process_exit_code")
     failed_requests = advice.unless(

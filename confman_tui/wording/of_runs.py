@@ -99,7 +99,7 @@ class NotSteadyWording(Wording[NotSteady]):
 
 class StoppedEarlyWording(Wording[StoppedEarly]):
     advice = _STOPPED_EARLY
-    by_program = advice.unless("by the program", "remove the cause that the note names, or run for less time")
+    by_program = advice.unless("by the program", "run for less time, or with less load")
 
     def sentence(self, found: StoppedEarly, names: NodeNames) -> str:
         return f"stopped early, after {found.seconds:.1f} s"

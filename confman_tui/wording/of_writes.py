@@ -23,7 +23,6 @@ from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.reasons.statements import KeysLeftBehind, LateWaitSkipped, RejectedWritesUnread
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import (
-    REMOVE_THE_CAUSE,
     Advice,
     AdviceContext,
     Wording,
@@ -54,7 +53,11 @@ class WritesReadBackWording(Wording[WritesReadBack]):
     phantom = Advice(
         Reason.LATE_PHANTOMS, look_at("whether a write can be rejected after its entry was appended or forwarded")
     )
-    not_checked = Advice(label_of(Reason.WRITES_NOT_CHECKED), REMOVE_THE_CAUSE, follows_from_fault=True)
+    not_checked = Advice(
+        label_of(Reason.WRITES_NOT_CHECKED),
+        "run it again, with every node up until the check has ended",
+        follows_from_fault=True,
+    )
     nodes_missing = replace(not_checked, when="nodes could not be read", text="bring the nodes back, or raise --wait")
     behind = replace(not_checked, when="a node had not caught up", text="raise --wait, so that every node catches up")
     none_acknowledged = replace(not_checked, when="no write was acknowledged", text="look up why the writes failed")

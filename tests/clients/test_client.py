@@ -109,7 +109,7 @@ async def test_api_keys_without_permission_are_reported(demo):
     async with ClusterClient("nonsense-key", nodes=demo.urls) as client:
         with pytest.raises(KeyRefusedError) as refused:
             await client.list_namespaces(leader)
-        assert str(refused.value) == (f"401 from :{port}: the API key was refused; --api-key or CONFMAN_BENCH_API_KEY")
+        assert str(refused.value) == (f"401 from :{port}: the API key was refused; set CONFMAN_BENCH_API_KEY")
         assert (await client.attempt_put(follower, "a", "b", "c")).outcome is WriteOutcome.REFUSED
     async with ClusterClient(READER, nodes=demo.urls) as client:
         assert isinstance(await client.list_namespaces(follower), list)

@@ -56,7 +56,7 @@ def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
     (finding,) = [one for one in row["findings"] if one["check"] == "faults"]
     assert (row["state"], any(election["transfer"] for election in row["elections"])) == ("marked", True)
     assert "behaved like a graceful stop" in finding["summary"]
-    assert "returned early" in finding["summary"]
+    assert "was restarted" in finding["summary"]
 
 
 @pytest.mark.parametrize(("how", "cause"), [("move", "transfer"), ("kill", "node_gone")])

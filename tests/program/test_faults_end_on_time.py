@@ -52,7 +52,7 @@ def test_a_suspended_program_does_not_prolong_a_pause(cluster, tmp_path):
     (scenario,) = json.loads(program.output.read_text())["scenarios"]
     pause, resume = scenario["faults"]
     assert (pause["kind"], resume["kind"], resume["step"]) == ("pause", "resume", pause["step"])
-    assert "returned early" not in program.said()
+    assert "not by this program" not in program.said()
     wait_for(lambda: not program.family(), lambda: f"processes left: {program.family()}")
 
 

@@ -72,7 +72,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
         assert "✓ write-10u passed" in text
         assert ("0 of 3,088 acknowledged writes lost" if size[0] >= 120 else "0 lost") in text
         assert ("1.62 ± 0.05 s write downtime" if size[0] >= 120 else "1.62 s write downtime") in text
-        assert re.search(r"p99 120|write-10u +✓ .* 120 ", text), "in the row or in the table"
+        assert re.search(r"p99 120|✓ write-10u  .* 120 ", text), "in the row or in the table"
         axis = board.app.window.axis(board.clock.now)
         assert START + 40 < axis.start < START + 46
         assert END < axis.end < END + 5

@@ -325,7 +325,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_pat
     async with open_screen(tmp_path) as board:
         assert "measures failover" in board.text()
         await board.emit(change)
-        assert "election drill    not possible now" in board.text()
+        assert "election drill    needs --allow-faults" in board.text()
         await board.after_a_run()
         assert "e election drill" not in board.text()
         await board.press("e")
@@ -706,8 +706,8 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path):
             assert not any("▸ drill  " in line for line in board.lines())
             assert "✓ drill passed" in board.text()
             if size == (120, 40):
-                assert "✓ 1.0 s" in board.text()
-                place = next(y for y, line in enumerate(board.lines()) if re.search(r"  drill +✓", line))
+                assert re.search(r"✓ drill +\d* +1\.0 s", board.text())
+                place = next(y for y, line in enumerate(board.lines()) if re.search(r"✓ drill  ", line))
                 table = board.app.dashboard.table
                 await board.pilot.click(table, offset=(20, place - table.region.y))
             else:

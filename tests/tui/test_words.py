@@ -74,7 +74,7 @@ async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(t
 
 async def test_a_refused_key_is_not_called_a_missing_cluster(tmp_path):
     async with open_screen(tmp_path) as board:
-        refused = "401 from node1: the API key was refused; --api-key or CONFMAN_BENCH_API_KEY"
+        refused = "401 from node1: the API key was refused; set CONFMAN_BENCH_API_KEY"
         await board.emit(PhaseChanged(Phase.OFFLINE, board.clock.now, refused))
         text = board.text()
         assert "This cluster is not in use" in text

@@ -25,6 +25,8 @@ from confman_tui.wording.of_messages import ON_ANY_REASON
 STORED = sorted((Path(__file__).parents[1] / "data/stored").glob("statements-*.jsonl"))
 RELEASED = msgspec.json.Decoder(tuple[SavedStatement, str]).decode_lines(b"".join(map(Path.read_bytes, STORED)))
 REWORDED = {
+    "returned early, ": "was restarted ",
+    ": a supervisor may have restarted it": ", not by this program",
     "1 lost and 0 doubled updates": "1 lost update",
     "0 lost and 1 doubled updates": "1 doubled update",
     ", 0 conflicts, 0 indeterminate": "",

@@ -15,6 +15,7 @@ from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.load.run_model.outcome import NodeOutcome
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
+from confman_tui.results.comparison.notes import POINTER_TO_AB
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
@@ -252,8 +253,8 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     elif key_counts is not None:
         line += f"; no verdict, because this run had {result.entries_before:,} keys at start"
     elif all(change.noise is None for change in changes):
-        remedy = "`confman-tui ab` can" if ran_own_cluster(result) else "--repeat measures the noise"
-        line += f"; one run each can't distinguish such a difference from noise: {remedy}"
+        remedy = POINTER_TO_AB if ran_own_cluster(result) else "--repeat measures the noise"
+        line += f"; one run each can't distinguish such a difference from noise; {remedy}"
     return line
 
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
-from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.injected_fault import BY_OTHERS, Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.text.numbers import counted, name_list
@@ -68,6 +68,8 @@ def generator_bound_text(bound: GeneratorBound) -> str:
 
 def fault_text(fault: Fault, name_of: NodeNames = NO_NAMES) -> str:
     node = name_of(fault.node) if fault.node else "a node"
+    if fault.by == BY_OTHERS:
+        return f"{node} {fault.kind.traits.past_tense}"
     peer = fault.peer and name_of(fault.peer)
     return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
 

@@ -33,7 +33,7 @@ from confman_tui.results.timeline.incident_text import (
     user_change_text,
 )
 from confman_tui.results.timeline.run_timeline import shown_elected_at
-from confman_tui.settings.faults.kinds import format_fault
+from confman_tui.settings.faults.kinds import PAST_TENSE, UNDONE_BY, format_fault
 
 _SIMULTANEOUS_S = 0.25
 """Times this close are one moment, as those of a power cut's kills."""
@@ -110,7 +110,7 @@ def _faults_text(group: Sequence[RunFault], name_of: NodeNames) -> str:
 def _fault_details(fault: RunFault, name_of: NodeNames) -> Iterator[tuple[float, str]]:
     """Yield (seconds since the first request, text) for an early return, and for what the fault's command did."""
     if fault.returned_early_s is not None:
-        yield fault.returned_early_s, f"{name_of(fault.node)} returned early, before the fault was undone"
+        yield fault.returned_early_s, f"{name_of(fault.node)} {PAST_TENSE[UNDONE_BY[fault.kind]]}"
     if (command := fault.command) is None:
         return
     if command.returned_s is not None:

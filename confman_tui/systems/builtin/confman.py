@@ -84,7 +84,7 @@ class Confman:
         compresses=True,
         remarks={_BLOB_BYTES: "values of 64 KiB and more, which Confman keeps as blobs: much slower"},
         advice={
-            Meaning.LOGIN: "the API key was refused; --api-key or CONFMAN_BENCH_API_KEY",
+            Meaning.LOGIN: "the API key was refused; set CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "this key may read but not write",
         },
         advice_on_empty_500="if all requests for keys fail so, the likely cause is that the nodes lack the setting "

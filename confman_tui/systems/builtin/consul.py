@@ -116,9 +116,9 @@ class Consul:
         connection_limit=200,
         connection_limit_setting="http_max_conns_per_client",
         advice={
-            Meaning.LOGIN: "the token was refused; --api-key or CONFMAN_BENCH_API_KEY",
+            Meaning.LOGIN: "the token was refused; set CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "it needs a token that may read and write keys that begin with bench- (key_prefix), and "
-            "agent:read; --api-key or CONFMAN_BENCH_API_KEY",
+            "agent:read; set CONFMAN_BENCH_API_KEY",
         },
         advice_by_reason=dict.fromkeys(
             ("too large", "byte limit"),

@@ -66,7 +66,7 @@ class FaultActions(BaseApp):
     def action_power_cut(self) -> None:
         cut = partial(self.session.cause_fault, FaultKind.KILL, ALL)
         preview = partial(self.session.preview_fault, FaultKind.KILL, ALL)
-        self._preview_and_confirm(preview, cut, "Cut the power?", "The fault, and its undo for later:", "kill them all")
+        self._preview_and_confirm(preview, cut, "Cut the power?", "kill them all")
 
     def action_revive(self) -> None:
         """Undo all injected faults: restart, resume or reconnect the nodes."""
@@ -112,7 +112,7 @@ class FaultActions(BaseApp):
         if kind == POWER_CUT:
             what = f"{times} under write load: kill all nodes at once and restart them; then read every write back"
         preview = partial(self.session.preview_drill, kind, rounds)
-        self._preview_and_confirm(preview, begin, "Start the drill?", what, "start the drill")
+        self._preview_and_confirm(preview, begin, "Start the drill?", "start the drill", what)
 
     def _inject_on_leader(self, kind: FaultKind) -> None:
         assert self.state.view is not None
@@ -123,17 +123,27 @@ class FaultActions(BaseApp):
         what = f"{kind.value} {' from '.join(self.state.names(node) for node in nodes)}"
         cause = partial(self.session.cause_fault, kind, *nodes)
         preview = partial(self.session.preview_fault, kind, *nodes)
-        description = "The fault, and its undo for later:" if kind in UNDONE_BY else _RESTART_TEXT
-        self._preview_and_confirm(preview, cause, f"{what}?", description, f"{kind.value} it")
+        description = "" if kind in UNDONE_BY else _RESTART_TEXT
+        self._preview_and_confirm(preview, cause, f"{what}?", f"{kind.value} it", description)
 
     def _preview_and_confirm(
-        self, dry_run: Callable[[], FaultPlan], inject: Callable[[], None], title: str, description: str, yes_label: str
+        self,
+        dry_run: Callable[[], FaultPlan],
+        inject: Callable[[], None],
+        title: str,
+        yes_label: str,
+        description: str = "",
     ) -> None:
-        """Confirm the plan of ``dry_run`` if required, then ``inject``."""
+        """Confirm the plan of ``dry_run`` if required, then ``inject``. Without a ``description``, the plan is one
+        fault and its undo."""
 
         def confirm(preview: FaultPlan) -> None:
             if preview.needs_confirmation:
-                dialog = ConfirmDialog(title, (description, *preview.commands), preview.warning, yes_label)
+                lines = (description, *preview.commands)
+                if not description:
+                    fault, undo = preview.commands
+                    lines = (f"Now: {fault}", f"To undo it: {undo}")
+                dialog = ConfirmDialog(title, lines, preview.warning, yes_label)
                 self.push_screen(dialog, lambda sure: inject() if sure else None)
             else:
                 inject()

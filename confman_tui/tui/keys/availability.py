@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState
 from confman_tui.results.model import DrillRound, ScenarioResult
@@ -235,23 +236,40 @@ def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
     return why_drill_unavailable(state) if action == "drill" else None
 
 
+class DrillObstacle(NamedTuple):
+    short_text: str
+    text: str
+
+
 def why_drill_unavailable(state: UiState) -> str | None:
+    obstacle = drill_obstacle(state)
+    return None if obstacle is None else obstacle.text
+
+
+def drill_obstacle(state: UiState) -> DrillObstacle | None:
     config = state.config
     if config is not None and not config.faults:
-        return f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}"
+        return DrillObstacle("needs --fault-cmd", f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}")
     if config is not None and not config.drill_faults:
         kill = shown_key("kill", state.keymap)
-        return f"A drill repeats its fault without asking: start with --allow-faults. {kill} kills the leader once."
+        return DrillObstacle(
+            "needs --allow-faults",
+            f"A drill repeats its fault without asking: start with --allow-faults. {kill} kills the leader once.",
+        )
     voters = state.view.membership.voter_count if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
-        return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."
+        return DrillObstacle(
+            "needs at least three voters",
+            f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum.",
+        )
     faulty = state.nodes_with_fault(*ALL_FAULTS)
     for node in state.view.present if state.view is not None else ():
         if node.state in NO_RESPONSE_STATES or (node.node in faulty and node.state not in HEALTHY_STATES):
             ours = node.node in faulty or (config is not None and config.demo and node.state is NodeState.REFUSED)
             can_undo = ours and not state.why_no_restart.get(node.node)
             way = f"; {shown_key('revive', state.keymap)} brings it back" if can_undo else ""
-            return f"A drill needs every node: {state.names(node.node)} is {STATE_TEXT[node.state]}{way}."
+            absent = f"{state.names(node.node)} is {STATE_TEXT[node.state]}"
+            return DrillObstacle(f"needs every node: {absent}", f"A drill needs every node: {absent}{way}.")
     return None
 
 

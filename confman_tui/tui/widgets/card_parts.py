@@ -9,6 +9,7 @@ from textual.content import Content
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.injected_fault import BY_OTHERS
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
 from confman_tui.core.text import numbers
@@ -183,7 +184,8 @@ def last_fault_part(frame: Frame, node: str, theme: ThemeStyles) -> Part:
         amount = f"from {frame.state.names(fault.peer)}"
     done = PAST_TENSE[fault.kind] + (f" {amount}" if amount else "")
     glyph = FAULT_GLYPH if is_in_effect else FAULT_UNDONE_GLYPH
-    text = f"{glyph} {done} by {clean(fault.by, 20)} {numbers.minutes_and_seconds(ago)} ago"
+    by = "" if fault.by == BY_OTHERS else f" by {clean(fault.by, 20)}"
+    text = f"{glyph} {done}{by} {numbers.minutes_and_seconds(ago)} ago"
     short = "losing" if fault.kind is FaultKind.LOSE else PAST_TENSE[fault.kind]
     style = f"bold {theme.warn}" if is_in_effect else theme.dim
     return Part(text, style, rank=PartRank.SUPPORTING, short=f"{glyph} {short}")

@@ -12,7 +12,7 @@ from textual.events import Click
 
 from confman_tui.settings.scenarios import Scenario, default_scenarios
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.keys.availability import why_drill_unavailable
+from confman_tui.tui.keys.availability import drill_obstacle
 from confman_tui.tui.keys.table import describe_load, describe_mix, shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
@@ -44,8 +44,8 @@ def menu_entries(state: UiState) -> tuple[MenuEntry, list[MenuEntry], list[MenuE
     suite = MenuEntry(shown_key("suite", state.keymap), "all defaults", f"start here: runs {keys} in turn", None)
     scenarios = [_scenario_entry(row.scenario, state) for row in state.supported_rows]
     others = [MenuEntry(shown_key(action, state.keymap), name, text, action) for action, name, text in _OTHER_RUNS]
-    if why_drill_unavailable(state):
-        others[0] = replace(others[0], description="not possible now; its key says why", is_available=False)
+    if (obstacle := drill_obstacle(state)) is not None:
+        others[0] = replace(others[0], description=clean(obstacle.short_text), is_available=False)
     has_workload_file = any(entry.key == others[-1].key for entry in scenarios)
     return suite, scenarios, others[:-1] if has_workload_file else others
 
@@ -77,7 +77,7 @@ class ScenarioMenu(FrameLines):
         return self.display and len(self._lines) <= self.content_size.height
 
     def show(self, frame: Frame) -> None:
-        if (inputs := (frame.state.config, why_drill_unavailable(frame.state))) != self._last_drawn_inputs:
+        if (inputs := (frame.state.config, drill_obstacle(frame.state))) != self._last_drawn_inputs:
             self._last_drawn_inputs = inputs
             super().show(frame)
 

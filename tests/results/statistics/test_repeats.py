@@ -147,7 +147,7 @@ def test_saved_results_are_read_back(tmp_path):
         ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, not separated from drift"),
         ([100, 101, 99], [200, 201, 199], "req/s 100.0 % more, more than drift explains"),
         ([100, 104, 96], [97], "req/s 3.0 % less, within the noise (± "),
-        ([100], [103], "one run each can't distinguish such a difference from noise: --repeat measures the noise"),
+        ([100], [103], "one run each can't distinguish such a difference from noise; --repeat measures the noise"),
     ],
 )
 def test_a_difference_smaller_than_the_noise_is_called_noise(tmp_path, before, after, words):
