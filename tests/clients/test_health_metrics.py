@@ -26,6 +26,12 @@ def test_a_disk_that_turns_slow_is_not_hidden_by_its_past():
     assert (restarted.fsync_p99_ms, restarted.fsyncs) == (pytest.approx(0.99), 50)
 
 
+def test_the_fsync_p99_knows_its_period():
+    reader = HealthReader(ETCD.metrics)
+    scrapes = [(0, 100), (5, 101), (30, 200), (90, 300), (95, 50)]
+    assert [reader.read(b"", fsyncs(count, 0), at).fsync_period_s for at, count in scrapes] == [0, 0, 30, 60, 0]
+
+
 def test_consuls_summary_without_recent_values_is_skipped():
     body = b'# TYPE x summary\nconsul_raft_leader_dispatchLog{quantile="0.99"} NaN'
     body += b'\nconsul_raft_rpc_appendEntries_storeLogs{quantile="0.99"} 4.5\n'

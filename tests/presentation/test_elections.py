@@ -6,7 +6,12 @@ from itertools import groupby
 import pytest
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
-from confman_tui.presentation.building.election_sections import MAX_PICTURES, election_gallery, elections_section
+from confman_tui.presentation.building.election_sections import (
+    MAX_PICTURES,
+    election_gallery,
+    elections_section,
+    rounds_section,
+)
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
@@ -16,6 +21,7 @@ from confman_tui.results.model import DrillRound
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_of_reasons
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.pages import in_pipe, on_terminal, page_of, unwrapped
 from tests.support.pictured_elections import OLD, OTHER, WINNER, event, plain_election
 from tests.support.result_samples import START, drill_of, result
@@ -90,11 +96,26 @@ def test_the_shortest_page_of_a_run_still_explains_an_election():
     assert EXPLAINED in text
 
 
-def test_a_long_drill_explains_its_longest_round_within_one_screen():
+def test_a_drill_says_once_what_its_rounds_share_and_the_rest_in_their_order():
+    def election(fault, downtime_s):
+        plain = plain_election(without_writes_s=downtime_s)
+        return replace(plain, fault=replace(plain.fault, kind=fault))
+
+    earlier = election(FaultKind.KILL, 1.45)
+    earlier = replace(earlier, events=tuple(replace(one, at_s=one.at_s - 0.01) for one in earlier.events))
+    rounds = rounds_of(earlier, election(FaultKind.PAUSE, 1.47), election(FaultKind.KILL, 1.46))
+    assert rounds_section(rounds, NO_NAMES, explained=True).brief.notes == [
+        "each round: Waiting for the election timeout took 1.19–1.20 s.",
+        "rounds 1 and 3: The leader was killed.",
+        "round 2: The leader was paused.",
+    ]
+
+
+def test_a_long_drill_explains_its_rounds_within_one_screen():
     drill = drill_of(rounds_of(*[plain_election()] * 29, plain_election(without_writes_s=1.46)))
     text = on_terminal(drill)
-    assert f"round 30: 127.0.0.1:6100 {EXPLAINED}" in unwrapped(text)
-    assert text.count("was killed") == 2, "the third explanation gives way before any row"
+    assert f"each round: The leader {EXPLAINED}" in unwrapped(text)
+    assert text.count("was killed") == 1
     assert "\nmax " in text
     assert len(text.splitlines()) <= MAX_LINES
 

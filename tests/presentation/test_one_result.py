@@ -167,12 +167,15 @@ def test_all_renderers_agree_on_a_generated_result(name):
     assert_all_agree(page)
     assert page.head.badge.state == label_of(verdict.state)
     assert bool(page.warnings) == bool(verdict.reasons) == (page.head.badge.text != "passed")
-    assert all(one.cause and one.advice for one in page.warnings)
+    for warning in page.warnings:
+        is_error_message = warning.kind in ("aborted", "verdict")  # which says by itself what to do
+        assert warning.cause
+        assert warning.advice or is_error_message
 
 
 def test_a_search_that_the_generator_ended_warns_of_that_and_not_of_the_rate_that_passed():
     (warning,) = generated_page("capacity of the generator").warnings
-    assert warning.cause == "at 200 reads/s, p99 80 ms"
+    assert warning.cause == "at 200 reads/s, p99 80 ms (affects trial 2)"
 
 
 @pytest.mark.heavy

@@ -108,7 +108,7 @@ def test_a_warning_with_other_numbers_in_each_run_is_one_warning_that_keeps_them
     (warning,) = page.warnings
     assert (warning.where, warning.cause) == ("a, b", warning.label)
     for text in in_full(page):
-        assert re.search("a: 3 requests.*b: 71 requests", text)
+        assert re.search("a: the results leave out 3 requests.*b: the results leave out 71 requests", text)
 
 
 def test_each_run_keeps_its_own_failure():

@@ -65,7 +65,7 @@ def test_the_table_says_whose_limit_it_was_and_what_to_do():
     lines = in_pipe(*[result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]).splitlines()
     note = " ".join(line.strip() for line in lines)
     assert "▲ write-10u: load generator at its limit, so this is not the cluster's limit → try --workers 1" in note
-    assert "write-10u: load generator at its limit for 12 s: the load thread used 97 % of a core" in note
+    assert "write-10u: limited for 12 s: the load thread used 97 % of a core" in note
     assert "write-1u: load generator at its limit" not in note
     assert max(map(len, lines)) <= MAX_TABLE_WIDTH
 

@@ -112,7 +112,7 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))
         assert "generator ● ok" in board.lines()[0], "nothing runs, so nothing is at its limit"
-        assert re.search(r"▲ \S+ +\d+ +15\.0 s", board.text())
+        assert re.search(r"▲ \S+ +15\.0 s", board.text())
         assert "▲ load generator at its limit: enter for details" in board.text()
         assert "passed with warnings (load generator at its limit)" in board.app.state.log.newest_first(None)[0].text
         await board.emit(*started(now + 20))

@@ -10,7 +10,7 @@ from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.presentation.tables.health_tables import findings_history_table
-from confman_tui.session.events import ClusterChanged, Event, FactObserved
+from confman_tui.session.events import ClusterChanged, Event, FactObserved, Phase, PhaseChanged
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
@@ -84,6 +84,23 @@ async def test_a_watch_has_the_member_table_and_four_graphs(tmp_path, size, page
         assert seen.count("in this period") <= 1, "only the ping has no data"
 
 
+@pytest.mark.heavy
+@pytest.mark.parametrize(("back", "title"), [("Lff", "the nodes respond again"), ("Lfx", "2 of 3 nodes respond again")])
+async def test_an_unreachable_cluster_is_named_once_and_its_return_in_plain_words(tmp_path, back, title):
+    events: list[Event] = []
+    monitor = HealthMonitor(HealthTracker(LIMITS), events.append)
+    async with open_screen(tmp_path) as board:
+        view = view_of("xxx", board.clock.now)
+        monitor.refresh(view)
+        await board.emit(ClusterChanged(view, 0.0), *events, PhaseChanged(Phase.OFFLINE, board.clock.now))
+        await board.drawn()
+        header = " ".join(board.lines()[:2])
+        assert re.findall("(?i)unavailable|unreachable|offline|unknown", header) == ["unreachable"]
+        monitor.refresh(view_of(back, board.clock.now + 1))
+        await board.emit(events[-1])
+        assert board.app.state.log.lines[-1].titles == (title,)
+
+
 def test_a_watch_fits_every_screen():
     for width in (40, 60, 80, 120, 200):
         for height in range(8, 70):
@@ -98,11 +115,13 @@ def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cl
     monitor, state = HealthMonitor(HealthTracker(LIMITS), events.append), initial_state([])
     record = HealthRecord()
     for at, fsync_ms, view in ((100.0, 40.0, "Lff"), (101.0, 2.0 if cleared else 40.0, members)):
-        monitor.tracker.record_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))
+        monitor.tracker.record_scrape(
+            NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31, fsync_period_s=60.0))
+        )
         record.add(monitor.refresh(view_of(view, at)))
         apply(state, events[-1], at)
     assert findings_history_table(record).rows[0][3] == ("cleared" if cleared else "not seen to clear")
-    assert "WAL fsync p99 is 40.0 ms" in state.log.lines[0].text
+    assert "WAL fsync p99 is 40.0 ms over 60 s" in state.log.lines[0].text
     assert not any(line.text.startswith("Cleared") for line in state.log.lines), "a warning is said once"
 
 

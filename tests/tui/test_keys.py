@@ -310,22 +310,27 @@ _SIGNALS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.STOP)
 
 
 @pytest.mark.parametrize(
-    ("change", "why"),
+    ("change", "why", "needed"),
     [
-        (replace(screen_story.configuration(), demo=False, faults=()), "start with --fault-cmd"),
+        (replace(screen_story.configuration(), demo=False, faults=()), "start with --fault-cmd", "--fault-cmd"),
         (
             replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS),
             "start with --allow-faults",
+            "--allow-faults",
         ),
-        (ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0), "at least three voters, not 2"),
+        (
+            ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0),
+            "at least three voters, not 2",
+            "at least three voters",
+        ),
     ],
     ids=["remote", "only by key", "two"],
 )
-async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_path):
+async def test_the_drill_is_not_offered_where_it_is_refused(change, why, needed, tmp_path):
     async with open_screen(tmp_path) as board:
         assert "measures failover" in board.text()
         await board.emit(change)
-        assert "election drill    needs --allow-faults" in board.text()
+        assert f"election drill    needs {needed}" in board.text()
         await board.after_a_run()
         assert "e election drill" not in board.text()
         await board.press("e")

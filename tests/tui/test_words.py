@@ -260,7 +260,7 @@ async def test_a_run_that_lost_a_write_gets_no_tick(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now
         kept = screen_story.result("write-10u", 10, now, now + 30)
-        marked = "write-10u" if size == (80, 24) else "30.0 s"  # in the verdict line, or in the table
+        marked = "write-10u" if size == (80, 24) else "write-10u   "  # in the verdict line, or in the table
         for lost, phantom, mark in ((0, 0, "✓"), (1, 0, "✗"), (0, 1, "✗")):
             verified = Verification(acknowledged=3088, checked=3088, lost=lost, phantom=phantom)
             await board.emit(ScenarioEnded(replace(kept, verification=verified)))

@@ -128,7 +128,7 @@ async def test_the_grid_has_what_a_card_may_leave_out(tmp_path, size):
         await board.press("tab", "enter")
         wanted = (
             *("role leader", "term 6", "ping ", "req/s 800", "p99 2.50 ms", "failed ▲ 90", "waiting ▲ 3.00 s"),
-            *("heartbeat 1.5 ms", "heartbeat max ≤ 25 ms", "fsync 12 ms", "fsync max ▲ ≤ 750 ms"),
+            *("heartbeat 1.5 ms", "heartbeat max ≤ 25 ms", "fsync 12 ms", "fsync max ▲ ≤ 750 ms over 2 s"),
             *("campaigns 1 in 1 min", "pre-votes 3 in 1 min", "memory 40 MB", "disk 20 MB", "resume :6100 (you)"),
         )
         copied = []

@@ -87,7 +87,7 @@ async def test_graphs_and_verdict_follow_the_selection(folder, runs, size):
         assert "read-1u passed" not in board.app.dashboard.verdict.render().plain
         assert board.app.window.fitted_run[2] == board.app.state.rows["write-10u"].result.outcome.ended
         await board.press("escape")
-        assert board.app.window.live
+        assert board.app.window.fitted_run[0] == "read-1u"
         assert "read-1u passed" in board.app.dashboard.verdict.render().plain
         await click(board, "write-30u", board.app.dashboard.table)
         await shows(board, "cluster · write-30u")
