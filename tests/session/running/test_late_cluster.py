@@ -90,6 +90,7 @@ async def test_with_nothing_on_the_default_ports_the_last_line_says_how_to_start
     assert not (is_advised and "tunnels" in ended.stderr)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("line", ["watch", "--wait 2s"])
 @pytest.mark.parametrize("delays_s", [[25.0], [START_TIMEOUT_S + 60, 0.0]], ids=["slow", "hangs once"])
 async def test_it_becomes_idle_although_the_polling_process_starts_late(monkeypatch, line, delays_s):
