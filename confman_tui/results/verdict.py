@@ -19,6 +19,7 @@ from confman_tui.core.errors import (
     common_bottleneck,
 )
 from confman_tui.faults.report import FAULTS_CHECK_NAME
+from confman_tui.faults.statements import ReturnedEarly
 from confman_tui.history.finding import Finding
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -52,6 +53,7 @@ _DISPLAY_LABELS: dict[str, str] = {
     Reason.NODE_LEFT_DOWN: "ended with a node down",
     Reason.WRITES_NOT_CHECKED: "writes not checked",
     Reason.PROGRAM_KILLED: "aborted",
+    ReturnedEarly.word: "node restarted or resumed",
 }
 
 
