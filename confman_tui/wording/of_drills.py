@@ -21,8 +21,8 @@ from confman_tui.results.reasons.statements import (
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, NoteWording, Wording
 
-_CHECK_THE_FAULT = "check that the fault works and that every node comes back, and run the drill again"
-_MORE_USERS = f"{_CHECK_THE_FAULT}; too few writes need more users"
+_REPEAT_DRILL = "run the drill again"
+_MORE_USERS = f"{_REPEAT_DRILL}; too few writes need more users"
 _OVER_LIMIT = Advice(label_of(Reason.DOWNTIME_OVER_LIMIT), "lower the election timeout, or raise --max-unavailable")
 
 
@@ -92,9 +92,9 @@ def _fitted_to_load(advice: Advice, context: AdviceContext) -> Advice:
     """Advise more load only where nothing else asks for less. In an open loop, more users would send no more."""
     for run in context.runs:
         if run.generator_bound or run.outcome.not_started or run.outcome.failures_by_cause.get(Cause.THROTTLED):
-            return replace(advice, text=_CHECK_THE_FAULT)
+            return replace(advice, text=_REPEAT_DRILL)
     if any(run.rate for run in context.runs):
-        return replace(advice, text=f"{_CHECK_THE_FAULT}; too few writes need a higher --rate")
+        return replace(advice, text=f"{_REPEAT_DRILL}; too few writes need a higher --rate")
     return advice
 
 

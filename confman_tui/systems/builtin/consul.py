@@ -51,7 +51,7 @@ _SUCCESS_BODY: Final = b"true"
 _LEADER_REQUEST: Final = HttpRequest("GET", "/v1/status/leader")
 _SERVERS_REQUEST: Final = HttpRequest("GET", "/v1/operator/raft/configuration?stale")
 _SERVER_ID: Final = re.compile(r" ID:(\S+)")
-_STATUS_PERMISSION_ADVICE: Final = "it needs a token with agent:read (--api-key or CONFMAN_BENCH_API_KEY)"
+_STATUS_PERMISSION_ADVICE: Final = "it needs a token with agent:read (set CONFMAN_BENCH_API_KEY)"
 _MAX_ACL_ERROR_CHARS: Final = 400
 """An ACL error names the missing permission last, after the token's ID."""
 _CLIENT_AGENT_STATUS_RETRIES: Final = 4

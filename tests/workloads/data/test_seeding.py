@@ -194,7 +194,7 @@ async def test_seeding_and_cleaning_go_through_an_election(mortal, go_on):
 
 async def test_a_refused_key_ends_seeding_at_once(demo, go_on):
     async with watched_client(demo.urls, "wrong") as (client, watch):
-        with pytest.raises(ClusterError, match="--api-key"):
+        with pytest.raises(ClusterError, match="set CONFMAN_BENCH_API_KEY"):
             await seeding.seed(client, watch.leader, SMALL, 64, ignore, go_on)
     async with watched_client(demo.urls, READER) as (client, watch):
         with pytest.raises(ClusterError, match="this key may not create or delete namespaces"):
