@@ -43,6 +43,6 @@ def test_what_would_not_fit_is_refused(nodes, tmp_path):
 def test_a_run_without_pauses_is_stopped_in_time(nodes, tmp_path):
     done = run(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *nodes], tmp_path)
     assert done.returncode == 0, done.stderr
-    for words in ("about to use up the cluster's quota", "remove the cause", "JSON gateway"):
+    for words in ("about to use up the cluster's quota", "run for less time", "JSON gateway"):
         assert words in unwrapped(done.stdout)
     assert says_nothing_was_lost(done.stdout)

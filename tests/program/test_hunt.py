@@ -31,10 +31,10 @@ def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp
     assert json.loads(repeated.stdout)["scenarios"][0]["verification"]["lost"] > 0
 
 
-def start_hunt(program):
+def start_hunt(program, pattern=""):
     program.press("!")
     program.wait_shows("start the hunt")
-    program.press("\r")
+    program.press(f"\t{pattern}\r")
     program.wait_shows("HUNT")
 
 
@@ -67,11 +67,11 @@ def test_quitting_a_hunt_does_not_return_to_the_dashboard_and_leaves_nothing(tmp
 def test_a_violation_is_shown_on_return_and_outranks_a_later_signal(tmp_path, tmp_path_factory):
     store = tmp_path_factory.mktemp("store")
     write_manual_files(store)
-    short = {"CONFMAN_BENCH_PATTERN": "power-cuts", "CONFMAN_BENCH_SHRINK_FOR": "0"}
+    short = {"CONFMAN_BENCH_SHRINK_FOR": "0"}
     program = TerminalProgram(["--launch", str(store / "mykv.toml")], tmp_path, PATH=PATH_WITH_PYTHON, **short)
     try:
         program.wait_idle()
-        start_hunt(program)
+        start_hunt(program, "power-cuts")
         wait_for(lambda: program.shows("Not shrunk"), program.said, 280)
         assert not program.shows("saved as ")
         program.process.send_signal(signal.SIGTERM)

@@ -396,10 +396,12 @@ def test_logs_go_away_when_all_was_well(bare, server, state, monkeypatch):
 def test_a_worker_that_cannot_start_is_reported_in_a_sentence(bare, monkeypatch, tmp_path):
     (tmp_path / "gevent.py").write_text("raise ImportError('this installation is broken')\n")
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    of_other_tests = psutil.Process().children()
     said = r"^worker-\d can't be started: it ended with code 1: ImportError: this installation is broken$"
     with pytest.raises(WorkerError, match=said):
         bare.wait_for_workers(TWO_LOCAL, on_wait=lambda waiting: None).result(DEADLINE_S)
-    assert not [child for child in psutil.Process().children() if child.status() == "zombie"]
+    workers = [child for child in psutil.Process().children() if child not in of_other_tests]
+    assert not [worker for worker in workers if worker.status() == "zombie"]
 
 
 def test_workers_from_elsewhere_are_waited_for_visibly_and_not_for_ever(bare):

@@ -76,8 +76,11 @@ def test_cpu_of_a_process_includes_its_children():
     with child(BURN) as (process, _):
         measure = meter()
 
+        children = psutil.Process().children(recursive=True)  # with the nodes that other tests share
+        assert process.pid in [one.pid for one in children]
+
         def used():
-            return time.process_time() + _cpu(process.pid)
+            return time.process_time() + sum(_cpu(one.pid) for one in children)
 
         earliest = used()
         measure.read()
