@@ -37,7 +37,7 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     were_down = ""
     for state, timed_out in (("down", False), ("unresponsive", True)):
         if names := [finding.subject for finding in missing if finding.timed_out is timed_out]:
-            were_down += f", {' and '.join(names)} {'was' if len(names) == 1 else 'were'} {state}"
+            were_down += f", {name_list(names)} {'was' if len(names) == 1 else 'were'} {state}"
     return f"{many or 'no'} election{plural_s(many)} {when}{causes}, {leaderless}{were_down}"
 
 

@@ -34,7 +34,7 @@ def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp
 def start_hunt(program, pattern=""):
     program.press("!")
     program.wait_shows("start the hunt")
-    program.press(f"\t{pattern}\r")
+    program.press(f"\t\t{pattern}\r")
     program.wait_shows("HUNT")
 
 

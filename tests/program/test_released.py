@@ -191,6 +191,17 @@ def test_a_suite_a_diagnosis_from_own_logs_and_a_restart_of_0_9_0(tmp_path, said
     assert "the cluster was restarted, and was away for 2.1 s" in said("runs", "show", "watch", *where)
 
 
+def test_a_measured_window_a_lower_bound_and_frequent_elections_of_0_10_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-11", tmp_path / "results")))
+    assert "problems" not in json.loads(said("runs", "--json", *where))
+    result = json.loads(said("runs", "show", "22.34-write", "--json", *where))["result"]
+    assert (result["requests"], result["window_s"]) == (40, pytest.approx(2.0, abs=0.01))
+    with_kill = " ".join(said("runs", "show", "23.09-write", *where).split())
+    assert "1.28 ± 0.07 s write downtime, client stall ≥ 7.00 s" in with_kill
+    assert "durability passed: 0 lost" in said("check", "23.09-write", *where)
+    assert "3 elections began within 14 s" in said("runs", "show", "watch", *where)
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
