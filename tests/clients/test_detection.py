@@ -23,6 +23,7 @@ def etcd(request):
     return http(200, json.dumps(STATUS)) if asked else http(404, '{"code":5,"message":"Not Found"}')
 
 
+@pytest.mark.heavy
 async def test_one_answer_is_enough():
     async with answering(etcd) as node, answering(lambda request: None) as silent:
         nodes = (f"http://127.0.0.1:{free_port()}", silent.url, node.url)

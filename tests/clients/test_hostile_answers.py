@@ -158,6 +158,7 @@ async def test_a_fast_stream_of_single_bytes_times_out():
             await client.count_entries(node.url, ["n"])
 
 
+@pytest.mark.heavy
 def test_a_trickling_leader_is_abandoned_within_the_stall_timeout():
     """As seeding, cleaning and putting back do it."""
 

@@ -142,6 +142,7 @@ async def test_a_cut_off_member_that_is_asked_first_holds_up_no_other(cluster, h
     assert len(cluster.issued) <= 2
 
 
+@pytest.mark.heavy
 async def test_members_without_a_leader_get_no_login_and_their_unknown_term_resets_none(cluster):
     async with cluster.polled():
         await asyncio.sleep(1)

@@ -153,6 +153,7 @@ def silent(polls, start, end):
     return cut_off(polls, start, end, PollKind.TIMEOUT)
 
 
+@pytest.mark.heavy
 def test_a_leader_that_was_named_while_it_refused_its_polls_is_not_lost_for_being_only_elected():
     assert len(losses(watch_of(refusing(recording("leader_pause")[0], 6.16, 8.27)))) == 1
 

@@ -75,6 +75,7 @@ def test_the_demo_cluster_implements_node_control(cluster):
     assert "confman_dev" not in text
 
 
+@pytest.mark.heavy
 def test_a_killed_leader_is_named_until_the_election_and_replaced_in_a_higher_term(cluster):
     leader = leader_of(cluster)
     before = health(leader)
@@ -99,6 +100,7 @@ def test_a_killed_leader_is_named_until_the_election_and_replaced_in_a_higher_te
     assert health(leader).leader == find_leader(cluster)
 
 
+@pytest.mark.heavy
 def test_a_write_is_taken_only_by_a_node_that_says_it_leads(cluster):
     leader = leader_of(cluster)
     cluster.kill(leader)
@@ -189,6 +191,7 @@ def test_a_resumed_follower_does_not_disturb_the_leader(cluster):
     assert health(leader) == Health(200, "leader", leader, term)
 
 
+@pytest.mark.heavy
 def test_with_both_followers_paused_the_leader_gives_up_in_its_own_term(cluster):
     leader = leader_of(cluster)
     term = health(leader).term
@@ -251,6 +254,7 @@ def test_faults_that_cannot_be_done_say_why(cluster):
     assert "no running process" in cluster.describe(url)
 
 
+@pytest.mark.heavy
 def test_a_trailing_slash_names_the_same_node(cluster):
     assert cluster.alive(cluster.urls[0] + "/")
     assert not cluster.alive("http://127.0.0.1:1")

@@ -145,6 +145,7 @@ def test_free_ports_take_the_place_of_usual_ones_that_are_taken(monkeypatch):
     assert choose_ports(3, None) == (6100, 6200, 6300)
 
 
+@pytest.mark.heavy
 def test_a_taken_port_is_one_clear_sentence(tmp_path):
     with DemoCluster(nodes=1, ports="auto") as first:
         assert first.wait_ready(DEADLINE_S)

@@ -73,6 +73,7 @@ def only(replay):
     return next(iter(finals.values()))
 
 
+@pytest.mark.heavy
 def test_leader_killed():
     election = only(timeline("leader_kill", 0.02))
     assert (election.old_leader, election.new_leader, election.rounds) == (B, A, 1)

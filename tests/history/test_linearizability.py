@@ -72,6 +72,7 @@ def test_a_search_that_would_take_too_long_gives_no_verdict():
     assert Search(history, None, apply).run(max_steps=1000) is None
 
 
+@pytest.mark.heavy
 def test_a_long_history_is_checked_in_little_memory():
     history: list[Interval[Operation]] = []
     for number in range(20_000):

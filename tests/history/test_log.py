@@ -39,6 +39,7 @@ operations = st.builds(
 )
 
 
+@pytest.mark.heavy
 @given(st.lists(operations))
 def test_operations_of_every_kind_come_back_as_they_were(added):
     with pytest.MonkeyPatch.context() as patched:

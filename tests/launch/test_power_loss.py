@@ -70,6 +70,7 @@ def restart_all(cluster):
     assert cluster.wait_ready(DEADLINE_S)
 
 
+@pytest.mark.heavy
 def test_a_power_cut_zeroes_the_nodes_own_unsynced_files_and_no_others(tmp_path):
     with losing(launched(tmp_path, nodes=2)) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
@@ -96,6 +97,7 @@ def test_a_power_cut_zeroes_the_nodes_own_unsynced_files_and_no_others(tmp_path)
         assert not cluster.take_ended()
 
 
+@pytest.mark.heavy
 def test_a_graceful_stop_loses_nothing(tmp_path):
     with losing(launched(tmp_path)) as cluster:
         assert cluster.wait_ready(DEADLINE_S)

@@ -71,6 +71,7 @@ def test_refused_connections_do_not_spin(engine):
     assert outcome.per_node == {url: outcome.requests}
 
 
+@pytest.mark.heavy
 def test_a_node_that_never_answers_is_a_timeout_after_two_seconds(engine, server):
     server.control(mode="hang")
     engine.set_targets(server.url, (server.url,))
@@ -99,6 +100,7 @@ def test_a_servers_text_is_made_harmless_and_bounded():
     assert failure.text.isprintable()
 
 
+@pytest.mark.heavy
 def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine, server):
     # "hostile_title" puts the path, different for each key, into the title
     server.control(mode="hostile_title")

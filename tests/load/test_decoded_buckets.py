@@ -1,11 +1,13 @@
 """Decoding a histogram gives what the library's own iterator gives."""
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.load.metrics.histogram import HIGHEST_US, decode, decode_buckets, encode, histogram_of
 
 
+@pytest.mark.heavy
 @settings(max_examples=15)
 @given(st.dictionaries(st.integers(1, HIGHEST_US), st.integers(1, 10**6)))
 def test_the_buckets_are_those_of_the_librarys_iterator(latencies):

@@ -67,6 +67,7 @@ def test_samples_totals_files_and_the_server_agree(engine, server, tmp_path):
     assert requests == sorted(requests)
 
 
+@pytest.mark.heavy
 def test_a_run_of_whole_seconds_has_as_many_samples(engine, server):
     # what is in flight when the time is up belongs to the last second
     server.control(delay_s=0.02)
@@ -117,6 +118,7 @@ def test_stopping_waits_for_what_is_in_flight_and_shows_it(engine, server):
     assert not engine.health().running
 
 
+@pytest.mark.heavy
 def test_a_server_that_drips_does_not_hold_up_the_end(engine, server, tmp_path):
     server.control(mode="drip")
     engine.set_targets(server.url, (server.url,))
@@ -133,6 +135,7 @@ def begins(book, node):
     return [started for _ns, _key, _digest, started, _ended, at, _fate in book.ends if at == node]
 
 
+@pytest.mark.heavy
 def test_writers_move_to_a_new_leader_at_once(engine, server):
     with Server() as other:
         engine.set_targets(server.url, (server.url, other.url))
@@ -149,6 +152,7 @@ def test_writers_move_to_a_new_leader_at_once(engine, server):
         assert outcome.per_node == {server.url: server.control()["put"], other.url: other.control()["put"]}
 
 
+@pytest.mark.heavy
 def test_an_outage_shows_as_failures(engine, server):
     with Server() as dead:
         pass
@@ -166,6 +170,7 @@ def test_an_outage_shows_as_failures(engine, server):
     assert outcome.per_node == {dead.url: len(book.starts)}
 
 
+@pytest.mark.heavy
 def test_a_pause_after_a_failure_ends_when_a_leader_is_named(engine, server, monkeypatch):
     monkeypatch.setattr(users, "PAUSE_S", (3600.0, 3600.0))
     with Server() as dead:
@@ -193,6 +198,7 @@ def test_users_wait_for_the_first_node_that_is_ever_known(engine, server):
     assert future.result(DEADLINE_S).failures == 0
 
 
+@pytest.mark.heavy
 def test_readers_are_spread_over_the_ready_nodes(engine, server):
     server.seed(list(KEYS))
     with Server() as other:
@@ -261,6 +267,7 @@ def test_a_failing_node_is_listed_with_its_own_latencies(engine, server):
         assert by_node[server.url].ok + by_node[slow.url].ok == outcome.reads_ok
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("inside", [None, "http://leader.internal:8080"], ids=["as configured", "by its own name"])
 def test_redirected_requests_are_counted_separately(engine, server, inside):
     with Server() as leader:
@@ -318,6 +325,7 @@ class BrokenBook(Book):
         raise ZeroDivisionError("broken observer")
 
 
+@pytest.mark.heavy
 def test_an_error_in_a_run_is_the_futures_exception(engine, server):
     engine.set_targets(server.url, (server.url,))
 
@@ -333,6 +341,7 @@ def test_an_error_in_a_run_is_the_futures_exception(engine, server):
     assert run(engine, plan()).failures == 0
 
 
+@pytest.mark.heavy
 def test_a_listener_that_asks_for_the_next_run_gets_it(engine, server):
     engine.set_targets(server.url, (server.url,))
     second: list[Future[RunOutcome]] = []
@@ -343,6 +352,7 @@ def test_a_listener_that_asks_for_the_next_run_gets_it(engine, server):
     assert second[0].result(DEADLINE_S).requests > 0
 
 
+@pytest.mark.heavy
 def test_a_folder_that_vanishes_spoils_the_files_only(engine, server, tmp_path):
     folder = tmp_path / "results"
     folder.mkdir()
@@ -361,6 +371,7 @@ def test_a_folder_that_vanishes_spoils_the_files_only(engine, server, tmp_path):
     assert outcome.file_error == "Locust's CSV files small-x_*.csv were not written: No such file or directory."
 
 
+@pytest.mark.heavy
 @pytest.mark.linux
 def test_a_full_disk_leaves_earlier_files_whole(engine, server, tmp_path):
     engine.set_targets(server.url, (server.url,))
@@ -375,6 +386,7 @@ def test_a_full_disk_leaves_earlier_files_whole(engine, server, tmp_path):
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == before
 
 
+@pytest.mark.heavy
 def test_unfinished_files_of_a_killed_run_are_removed_by_the_next(engine, server, tmp_path):
     ended = subprocess.Popen([sys.executable, "-c", ""])
     ended.wait()
@@ -498,6 +510,7 @@ def test_the_api_key_is_in_no_log_and_no_file(server, tmp_path):
         assert the_plan.api_key not in path.read_text()
 
 
+@pytest.mark.heavy
 def test_the_request_timeout_comes_from_the_plan(engine, server):
     server.control(delays_s=[2.3])
     engine.set_targets(server.url, (server.url,))
@@ -509,6 +522,7 @@ def test_the_request_timeout_comes_from_the_plan(engine, server):
     assert patient.p50_us > 2_300_000
 
 
+@pytest.mark.heavy
 def test_a_stop_does_not_wait_for_as_long_as_a_request_may_take(engine, server):
     server.control(delays_s=[600.0])
     engine.set_targets(server.url, (server.url,))
@@ -519,6 +533,7 @@ def test_a_stop_does_not_wait_for_as_long_as_a_request_may_take(engine, server):
     assert (outcome.requests, outcome.failures, outcome.stopped_early) == (2, 2, True)
 
 
+@pytest.mark.heavy
 def test_the_full_history_has_a_row_for_each_kind_of_request(engine, server, tmp_path):
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))

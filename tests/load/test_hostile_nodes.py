@@ -101,6 +101,7 @@ def test_a_redirect_to_nowhere_is_reported(engine, location, shown):
     assert list(outcome.error_texts) == [f"redirected away: 307 to {shown}"]
 
 
+@pytest.mark.heavy
 def test_distinct_redirect_targets_keep_error_texts_bounded(engine):
     names = iter(range(10**9))
     with HostileServer(redirecting(302, lambda _: f"http://host-{next(names)}/")) as node:
@@ -197,6 +198,7 @@ def test_a_200_with_something_else_is_a_wrong_answer(engine, the_plan):
     assert book.outcomes() <= {WriteOutcome.UNKNOWN}
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", [1, 12, SIZE])
 def test_an_entry_is_accepted_in_any_formatting(engine, size):
     def script(asked):
@@ -311,6 +313,7 @@ def test_a_slow_response_within_the_timeout_succeeds(engine):
 # File descriptors
 
 
+@pytest.mark.heavy
 def test_running_out_of_file_descriptors_fails_requests_and_warns(engine):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     samples: list[SecondSample] = []

@@ -46,6 +46,7 @@ def test_a_server_that_closes_connections_gets_each_write_once(engine, server, m
     assert book.outcomes() == {WriteOutcome.UNKNOWN}
 
 
+@pytest.mark.heavy
 def test_a_kept_connection_that_the_server_closed_meanwhile_fails_no_request(engine, server):
     # each answer says that the connection stays open, and then it is closed: the next request must notice
     server.control(mode="ok")
@@ -179,6 +180,7 @@ def test_unsolicited_bytes_end_a_connection(client):
         node.submit(client.close).result(DEADLINE_S)
 
 
+@pytest.mark.heavy
 def test_an_answer_that_comes_before_the_request_is_whole_is_read(client):
     def refuse(listener):
         taken, _address = listener.accept()

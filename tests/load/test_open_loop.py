@@ -26,6 +26,7 @@ def adds_up(outcome, samples, due):
     assert decode(outcome.uncorrected.histogram).get_total_count() == ok
 
 
+@pytest.mark.heavy
 def test_requests_go_out_at_the_rate_and_each_is_counted(engine, server, tmp_path):
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
@@ -69,6 +70,7 @@ def test_requests_go_out_at_the_rate_and_each_is_counted(engine, server, tmp_pat
         assert fate is WriteOutcome.ACKNOWLEDGED
 
 
+@pytest.mark.heavy
 def test_a_stall_of_one_second_shows_in_the_corrected_p99_alone(engine, server):
     """wrk2's demonstration: with few connections hardly any request is in flight while the server stalls. A busy
     machine makes every request longer; only the stall makes one take half of it."""
@@ -99,6 +101,7 @@ def test_a_stall_of_one_second_shows_in_the_corrected_p99_alone(engine, server):
     assert (worst.p99_us or 0) > 1.5 * half_us
 
 
+@pytest.mark.heavy
 def test_a_pool_that_is_too_small_is_reported(engine, server):
     server.control(delay_s=0.1)
     engine.set_targets(server.url, (server.url,))
@@ -112,6 +115,7 @@ def test_a_pool_that_is_too_small_is_reported(engine, server):
     assert samples[0].not_started > 50
 
 
+@pytest.mark.heavy
 def test_requests_without_a_known_node_never_began(engine):
     samples: list[SecondSample] = []
     outcome = run(engine, plan(users=3, seconds=1, rate=50.0), samples=samples)
@@ -121,6 +125,7 @@ def test_requests_without_a_known_node_never_began(engine):
     assert samples[-1].not_started == 50
 
 
+@pytest.mark.heavy
 def test_idle_users_open_no_connections(engine, server):
     """Each would put a handshake into a latency. Only a stall of seconds could keep half of these users busy."""
     server.seed(list(KEYS))
@@ -159,6 +164,7 @@ def test_a_stop_counts_what_was_due_and_sends_nothing_more(engine, server):
     assert due <= 50 * (outcome.ended - outcome.started)
 
 
+@pytest.mark.heavy
 def test_failures_do_not_slow_the_schedule(engine, server):
     # in a closed loop each of two users would pause for 100 to 250 ms after each failure
     server.control(mode="no_leader")
@@ -174,6 +180,7 @@ def test_failures_do_not_slow_the_schedule(engine, server):
     assert outcome.uncorrected.p99_us is None
 
 
+@pytest.mark.heavy
 def test_the_rate_changes_while_it_runs(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -192,6 +199,7 @@ def test_the_rate_changes_while_it_runs(engine, server):
     assert outcome.failures == 0
 
 
+@pytest.mark.heavy
 def test_a_closed_loop_ignores_set_rate(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -216,6 +224,7 @@ def test_a_stop_ends_the_users_at_once_though_nothing_is_due(engine, server):
     assert outcome.not_started == 0
 
 
+@pytest.mark.heavy
 def test_a_warm_up_keeps_the_schedule_and_is_left_out(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []

@@ -29,6 +29,7 @@ def a_context():
     return RunContext(plan(), TargetBoard())
 
 
+@pytest.mark.heavy
 @given(
     values=st.lists(st.integers(0, 10**8) | st.integers(0, 5), min_size=1, max_size=300),
     thousandths=st.lists(st.integers(1, 100_000), max_size=4),
@@ -235,6 +236,7 @@ def test_a_run_too_short_to_separate_its_first_seconds():
     assert totals.outcome(3.0, stopped_early=False).opening is None
 
 
+@pytest.mark.heavy
 @given(st.lists(st.lists(st.integers(1, 10**7), max_size=30), min_size=1, max_size=5))
 def test_merged_counts_equal_counting_all_requests_together(parts):
     merged = SecondCounts.merged([a_second(7.0, part, 8.0 + number) for number, part in enumerate(parts)])
@@ -245,6 +247,7 @@ def test_merged_counts_equal_counting_all_requests_together(parts):
     assert one.outcome(ended, stopped_early=False) == other.outcome(ended, stopped_early=False)
 
 
+@pytest.mark.heavy
 @given(
     st.lists(
         st.tuples(st.integers(1, 400), st.sampled_from(["read", "failed read", "write", "mark", "cut"])), max_size=60

@@ -112,6 +112,7 @@ def test_the_replies_of_workers_add_up_on_the_masters_clock_without_the_warm_up(
     )
 
 
+@pytest.mark.heavy
 def test_a_run_keeps_the_reply_beside_its_error_text(engine, server):
     server.control(mode="not_replicated")
     engine.set_targets(server.url, (server.url,))

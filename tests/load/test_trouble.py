@@ -42,6 +42,7 @@ def test_a_request_without_an_answer_is_reported_while_it_waits(engine, server, 
     assert set(listener.troubles) == {"a request is stalled"}
 
 
+@pytest.mark.heavy
 def test_successes_and_a_wrong_key_are_not_reported_as_trouble(engine, server):
     engine.set_targets(server.url, (server.url,))
     listener = Listener()

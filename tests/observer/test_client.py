@@ -229,6 +229,7 @@ async def test_an_observer_that_is_killed_is_replaced_and_goes_on_with_other_key
         assert watched.troubles == ["the polling process ended (it was killed by SIGKILL) and is being restarted"]
 
 
+@pytest.mark.heavy
 async def test_its_process_hides_the_key_and_ends_with_it(demo, monkeypatch):
     monkeypatch.setenv("CONFMAN_BENCH_API_KEY", ADMIN)
     async with watching(demo.urls) as watched:
@@ -278,6 +279,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.heavy
 def test_it_ends_when_the_program_is_killed():
     with subprocess.Popen([sys.executable, "-c", PARENT], stdout=subprocess.PIPE, text=True) as program:
         assert program.stdout is not None

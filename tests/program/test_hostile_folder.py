@@ -32,12 +32,14 @@ def taken(tmp_path, monkeypatch):
     assert not names.exists(), names.read_text()
 
 
+@pytest.mark.heavy
 def test_the_guard_of_faults(taken):
     guard = Guard()
     assert guard.submit(Task("http://127.0.0.1:1", ("true",))).result(DEADLINE_S).problem == ""
     guard.close()
 
 
+@pytest.mark.heavy
 async def test_the_observer(taken):
     times = SharedWriteTimes()
     polls: list[Poll] = []

@@ -102,6 +102,7 @@ def test_a_folder_of_its_own_that_can_not_be_made(node, tmp_path):
     assert "Traceback" not in ended.stderr
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("given", "named"),
     [({"TERM": "dumb"}, "TERM is dumb: use --headless"), ({"rows": 0, "columns": 0}, "has 0 columns and 0 rows")],

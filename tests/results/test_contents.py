@@ -98,6 +98,7 @@ with open(sys.argv[1], "w", newline="") as stream:
 """
 
 
+@pytest.mark.heavy
 def test_a_folder_of_the_original_suite(tmp_path):
     """What stock Locust's own writer wrote."""
     stats = tmp_path / "small-mixed-10u_stats.csv"

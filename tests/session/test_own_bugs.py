@@ -105,6 +105,7 @@ def failing_after(kind, seconds):
     return recorded
 
 
+@pytest.mark.heavy
 async def test_the_run_ends_its_keys_are_removed_and_it_is_saved_as_failed():
     async with Whole() as cluster:
         ended = await run_command("--scenario write-1u --duration 60", cluster, failing_after(ScenarioStarted, 2))

@@ -14,10 +14,9 @@ from confman_tui.settings.options.run_parameters import NextRuns
 from tests.support.lying_servers import Whole
 from tests.support.simulation.session import open_session
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 
-@pytest.mark.heavy
 async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path):
     async with Whole() as cluster, open_session("--duration 2 --rate 100", cluster) as (session, recorded):
         changes.change_rate(session, 1.1)

@@ -139,6 +139,7 @@ async def test_while_no_node_leads(cluster):
     )
 
 
+@pytest.mark.heavy
 async def test_while_it_cleans(cluster):
     """The first signal in the cleaning at the program's end, which nobody asked to hurry before."""
     session, _ = session_on(cluster)
@@ -152,6 +153,7 @@ async def test_while_it_cleans(cluster):
     assert session.result.verdict.exit_code == EXIT_DATA_LEFT_BEHIND
 
 
+@pytest.mark.heavy
 async def test_cleanup_that_makes_progress_is_not_cancelled(cluster):
     session, _ = session_on(cluster)
     await open_and_seed(session)

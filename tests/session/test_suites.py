@@ -35,7 +35,7 @@ from tests.support.lying_servers import SEEDED, WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 ALL = GROUPS["all"]
 SLOWER_BY_S = 0.063
 """A simulated writer needs 95 ms for a write and its think time, so that this costs 40 % of its throughput."""
@@ -67,7 +67,6 @@ def changes_are_from(results, earlier):
     return ends == pytest.approx([result.outcome.ended for result in earlier], abs=0.01)
 
 
-@pytest.mark.heavy
 async def test_each_suite_starts_from_the_seeded_data_which_its_scenarios_share(store):
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         first = await request_scenarios(*opened, ALL)
@@ -85,7 +84,6 @@ async def test_each_suite_starts_from_the_seeded_data_which_its_scenarios_share(
     assert store.find("latest").id == second[-1].run_id
 
 
-@pytest.mark.heavy
 async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
     flags = "--duration 1 --no-cleanup"
     async with SimulatedCluster() as cluster, open_session(flags, cluster, interactive=True) as opened:
@@ -97,7 +95,6 @@ async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
         compare_with_previous_suite(store, latest_suite(store).id)
 
 
-@pytest.mark.heavy
 async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         session, recorded = opened
@@ -111,7 +108,6 @@ async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
     assert list(latest_suite(store).last_repeats) == list(ALL)
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("mishap", ["stopped", "killed", "other settings"])
 async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(store, mishap):
     async with SimulatedCluster() as cluster:
@@ -136,7 +132,6 @@ async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(sto
     assert [comparison.old.ids for comparison in compared.comparisons] == [(run.run_id,) for run in comparable]
 
 
-@pytest.mark.heavy
 async def test_the_first_suite_has_nothing_to_compare_with(store):
     async with SimulatedCluster() as cluster:
         results = await suite_in_dashboard(cluster)
@@ -145,7 +140,6 @@ async def test_the_first_suite_has_nothing_to_compare_with(store):
         compare_with_previous_suite(store, latest_suite(store).id)
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("repeat", [1, pytest.param(3, marks=pytest.mark.heavy)])
 async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no_verdict(store, repeat):
     flags = f"--duration 2 --repeat {repeat}"
@@ -168,7 +162,6 @@ async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no
         assert {metric.verdict for metric in compared[name].metrics} == {ComparisonVerdict.KEYS_DIFFER}
 
 
-@pytest.mark.heavy
 async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     async with SimulatedCluster() as cluster:
         await run_command("--duration 2", cluster)
@@ -205,7 +198,6 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     assert [suite.id for suite in suites_among(store.runs())] == [new.id]
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("is_aborted", [False, True])
 async def test_a_loss_in_the_first_run_is_at_the_top_of_all_that_shows_the_suite(store, capsys, is_aborted):
     writes = WritesOfTheRun()
@@ -228,7 +220,6 @@ async def test_a_loss_in_the_first_run_is_at_the_top_of_all_that_shows_the_suite
     assert next(row for row in list_runs(store).rows if row.suite).marker is RunMarker.FAILED
 
 
-@pytest.mark.heavy
 async def test_a_label_wins_over_a_part_of_a_suites_id(store, capsys):
     async with SimulatedCluster() as cluster:
         await run_command("--duration 1 --scenario read-1u --label suite", cluster)
@@ -240,7 +231,6 @@ async def test_a_label_wins_over_a_part_of_a_suites_id(store, capsys):
     assert "old: suite, 1 run" in text
 
 
-@pytest.mark.heavy
 async def test_one_scenario_or_a_series_is_no_suite(store):
     async with SimulatedCluster() as cluster:
         await run_command("--duration 1 --scenario read-1u --repeat 2", cluster)
@@ -249,7 +239,6 @@ async def test_one_scenario_or_a_series_is_no_suite(store):
     assert not suites_among(store.runs())
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("is_killed", [True, False])
 async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
     async with SimulatedCluster() as cluster, open_session("--duration 3", cluster, interactive=True) as opened:
@@ -267,7 +256,6 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
     assert bool(re.search(r"\n· #2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
 
 
-@pytest.mark.heavy
 async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, capsys):
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         first = await request_scenarios(*opened, ALL)
@@ -283,7 +271,6 @@ async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, ca
     assert answer == f"{second[1].comparison.answer} in write-10u"
 
 
-@pytest.mark.heavy
 async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, capsys):
     async with SimulatedCluster() as cluster:
         for flags in ("--label first", "--label second", "--users 2 --payload 2KB"):
@@ -294,7 +281,6 @@ async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, caps
     assert re.search(rf"(?s)old: first.*new: second.*the last suite, {latest_suite(store).id}, can't be", text)
 
 
-@pytest.mark.heavy
 async def test_each_suite_is_listed_with_its_own_commit_and_its_speed(store, capsys):
     def check_out(commit):
         Path(".git").mkdir(exist_ok=True)
@@ -311,7 +297,6 @@ async def test_each_suite_is_listed_with_its_own_commit_and_its_speed(store, cap
     )
 
 
-@pytest.mark.heavy
 async def test_a_series_says_that_think_time_caps_it_and_its_compared_rows_name_their_step(store, capsys):
     async with SimulatedCluster() as cluster:
         for label in ("before", "after"):

@@ -217,6 +217,7 @@ def test_help_of_a_command_names_its_flags_only(command, capsys):
         assert listed == (command in setting.commands), setting.flag
 
 
+@pytest.mark.heavy
 def test_settings_need_neither_locust_nor_textual():
     """``--help`` and ``--print-config`` answer at once, because nothing heavy is imported for them."""
     code = (

@@ -68,6 +68,7 @@ def test_every_source_reads_a_text_alike(name, text):
         assert _asked(name, lambda: from_fields({name: text})) == said
 
 
+@pytest.mark.heavy
 @settings(deadline=None, max_examples=60)
 @given(
     st.sampled_from(IN_DIALOGS), st.one_of(st.integers(0, 120_000), st.floats(0, 5000).map(lambda one: round(one, 3)))
@@ -94,6 +95,7 @@ def test_what_can_be_meant_in_two_ways_is_refused_with_both(name, text, both):
     assert all(meaning in str(refused.value) for meaning in both)
 
 
+@pytest.mark.heavy
 @settings(deadline=None, max_examples=60)
 @given(st.integers(1, 999), st.integers(1, 1500))
 def test_a_list_is_refused_only_where_it_can_be_one_number(first, second):

@@ -47,6 +47,7 @@ async def ended(board, comparison):
     )
 
 
+@pytest.mark.heavy
 async def test_the_table_or_the_row_in_its_place_shows_it(tmp_path):
     async with open_screen(tmp_path) as board:
         await ended(board, None)

@@ -1,11 +1,14 @@
 """Keys for runs that are pressed while something else goes on."""
 
+import pytest
+
 from confman_tui.session.events import DeferredRunDropped, Phase, PhaseChanged, RunDeferred, ScenarioStarted
 from confman_tui.tui.state.rows import RowStatus
 from tests.support import screen_story
 from tests.support.screen import open_screen
 
 
+@pytest.mark.heavy
 async def test_a_key_for_a_run_is_kept_until_the_data_is_there(tmp_path):
     async with open_screen(tmp_path, keymap={"stop": "f9"}) as board:
         await board.emit(PhaseChanged(Phase.SEEDING, board.clock.now))
@@ -40,6 +43,7 @@ async def test_a_run_that_waits_stays_in_its_row_when_its_turn_comes(tmp_path):
         assert board.app.state.rows["read-1u"].status is RowStatus.NOT_RUN
 
 
+@pytest.mark.heavy
 async def test_keys_for_runs_wait_for_whatever_goes_on(tmp_path):
     """Also the scenario that runs now: it is run again."""
     async with open_screen(tmp_path) as board:

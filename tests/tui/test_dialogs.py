@@ -180,6 +180,7 @@ async def test_dialogs_take_the_keys_in_force(tmp_path):
         assert board.at_home()
 
 
+@pytest.mark.heavy
 async def test_a_second_interrupt_leaves_and_stacks_no_question(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board)

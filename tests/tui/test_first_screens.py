@@ -81,6 +81,7 @@ async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_
         assert not any(name in keys for name in NOT_ON_CONFMAN)
 
 
+@pytest.mark.heavy
 async def test_a_colon_opens_the_palette_which_lists_impossible_actions_last(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.emit(*no_cluster(Phase.OFFLINE), replace(story.configuration(), unsupported=NOT_ON_CONFMAN))

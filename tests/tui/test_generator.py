@@ -81,6 +81,7 @@ async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
         assert not any("load generator at its limit" in line for line in board.lines() if "read-10u  " in line)
 
 
+@pytest.mark.heavy
 async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
     async with open_screen(tmp_path, (160, 40), verbose=True) as board:
         now = board.clock.now
@@ -183,6 +184,7 @@ def slow_screen(monkeypatch):
     monkeypatch.setattr("tests.support.screen.NoLag.worst", lambda self: 0.3)
 
 
+@pytest.mark.heavy
 async def test_a_slow_screen_is_reported_but_does_not_limit_the_load(tmp_path, slow_screen):
     async with open_screen(tmp_path, verbose=True) as board:
         await board.emit(*started(board.clock.now), second(board.clock.now))

@@ -59,6 +59,7 @@ async def running(board):
     )
 
 
+@pytest.mark.heavy
 async def test_each_scenarios_key_starts_it(tmp_path):
     async with open_screen(tmp_path, (120, 50)) as board:
         for scenario in CATALOGUE:
@@ -167,6 +168,7 @@ async def test_k_kills_the_leader_of_the_demo_cluster_at_once(tmp_path):
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.KILL, LEADER)]
 
 
+@pytest.mark.heavy
 async def test_a_fault_that_must_be_confirmed_shows_its_target_as_text(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.needs_confirmation = True
@@ -280,6 +282,7 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
         assert isinstance(board.app.screen, RoundsDialog)
 
 
+@pytest.mark.heavy
 async def test_a_drill_that_must_be_confirmed_is_described(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.needs_confirmation = True
@@ -294,6 +297,7 @@ async def test_a_drill_that_must_be_confirmed_is_described(tmp_path):
         assert board.asked("drill") == [("drill", FaultKind.KILL, 5)]
 
 
+@pytest.mark.heavy
 async def test_e_asks_for_fault_and_rounds(tmp_path):
     async with open_screen(tmp_path, drill_fault=FaultKind.PAUSE, drill_rounds=3) as board:
         await board.press("e", "down", "tab", "0", "enter")
@@ -338,6 +342,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(change, why, needed,
         assert why in board.toasts()[-1]
 
 
+@pytest.mark.heavy
 async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.after_a_run()
@@ -422,6 +427,7 @@ async def test_zoom_and_time_move_the_one_axis(tmp_path):
         assert "10 min is the longest time shown." in board.toasts()
 
 
+@pytest.mark.heavy
 async def test_tab_goes_through_the_panes(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.after_a_run()
@@ -518,6 +524,7 @@ async def test_x_removes_announced_leftovers(tmp_path):
         assert board.asked("remove_leftovers") == [("remove_leftovers",)]
 
 
+@pytest.mark.heavy
 async def test_help_names_every_key(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.press("question_mark")
@@ -529,6 +536,7 @@ async def test_help_names_every_key(tmp_path):
         assert board.at_home()
 
 
+@pytest.mark.heavy
 async def test_the_palette_runs_every_action_by_name(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("o")
@@ -539,6 +547,7 @@ async def test_the_palette_runs_every_action_by_name(tmp_path):
         assert board.asked("run_scenarios") == [("run_scenarios", ("read-10u",))]
 
 
+@pytest.mark.heavy
 async def test_a_theme_is_chosen_by_name_and_remembered(tmp_path):
     chosen: list[str] = []
     async with open_screen(tmp_path, remember_theme=chosen.append, theme="nord") as board:
@@ -563,6 +572,7 @@ async def test_keys_are_remapped_by_id_and_shown_so(tmp_path):
         await until(lambda: bool(board.asked("cause_fault")), "the fault")
 
 
+@pytest.mark.heavy
 async def test_keys_and_rows_are_clicked(tmp_path):
     async with open_screen(tmp_path) as board:
         table = board.app.dashboard.table
@@ -668,6 +678,7 @@ async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_wri
         assert isinstance(board.app.screen, OverridesDialog)
 
 
+@pytest.mark.heavy
 async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes_too(tmp_path):
     """A graph of a dialog stayed blank when the renderer's answer came together with a change below."""
     async with open_screen(tmp_path) as board:
@@ -811,6 +822,7 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
         assert board.toasts() == ["Not while this is running: seeding; F9 stops it."]
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("answer", "calls"), [("y", [("revive", screen_story.NODES[0])]), ("enter", [])])
 async def test_a_start_without_a_restart_command_is_confirmed_first(answer, calls, tmp_path):
     node = screen_story.NODES[0]
@@ -826,6 +838,7 @@ async def test_a_start_without_a_restart_command_is_confirmed_first(answer, call
         assert board.session.calls == calls
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("why", ["", "it writes to a terminal; start it again in its terminal"])
 async def test_a_restart_is_offered_only_if_it_is_possible(why, tmp_path):
     async with open_screen(tmp_path) as board:

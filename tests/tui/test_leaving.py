@@ -177,6 +177,7 @@ async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path):
         assert board.asked("quit") == [("quit",)]
 
 
+@pytest.mark.heavy
 async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path):
     """A drill's last round, its verdict, a new node and a note, in the moment between the end's request and the end."""
     *rounds, ended = screen_story.drill(screen_story.START + 9, 3)

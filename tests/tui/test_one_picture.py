@@ -152,6 +152,7 @@ async def test_the_current_leader_is_the_brightest_lane(tmp_path):
     assert picture.lanes[1][after][2] == faint_colors()["reign"]
 
 
+@pytest.mark.heavy
 async def test_a_last_sample_of_milliseconds_does_not_replace_the_rate_in_the_table(tmp_path):
     async with open_screen(tmp_path) as board:
         await picture_of(board, BEGIN + 6, BEGIN + 7)

@@ -170,6 +170,7 @@ def test_a_rate_in_words(rate, said):
     assert numbers.format_target_rate(rate) == said
 
 
+@pytest.mark.heavy
 async def test_hints_name_remapped_keys(tmp_path):
     async with open_screen(tmp_path, keymap={"overrides": "f8", "filter": "f9"}) as board:
         await board.press("greater_than_sign")

@@ -78,6 +78,7 @@ async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_
         assert words[-1] in board.text() or "more row" in board.text(), "who reads on is not moved"
 
 
+@pytest.mark.heavy
 async def test_no_row_of_the_log_stays_empty_while_there_is_more_to_read(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(T))
@@ -109,6 +110,7 @@ async def test_a_small_screen_opens_all_events_whole(tmp_path, size):
         await until(lambda: "word39" in board.text(), "the words on the screen")
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("size", [(120, 40), (80, 24)])
 async def test_the_row_says_that_it_is_verified_and_shows_no_single_second(tmp_path, size):
     async with open_screen(tmp_path, size) as board:

@@ -65,6 +65,7 @@ async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path):
             assert board.at_home()
 
 
+@pytest.mark.heavy
 async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         config = replace(screen_story.configuration(), user_steps=(1, 10, 50), warmup_s=5.0, repeat=3)
@@ -126,6 +127,7 @@ async def test_n_asks_for_the_sizes_and_starts_the_sweep_where_it_can(tmp_path):
         assert any("Not while this is running" in toast for toast in board.toasts())
 
 
+@pytest.mark.heavy
 async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tmp_path):
     async with open_screen(tmp_path, keymap={"put_back": "z"}) as board:
         await board.emit(SweepRefused(5812, 100, 5000, board.clock.now), PhaseChanged(Phase.IDLE, board.clock.now))
@@ -140,6 +142,7 @@ async def test_a_sweep_that_cannot_start_offers_a_key_that_puts_the_data_back(tm
         assert "resets the data" not in board.toasts()[-1], "it would help nothing"
 
 
+@pytest.mark.heavy
 async def test_much_data_is_seeded_only_after_a_yes(tmp_path):
     async with open_screen(tmp_path) as board:
         volume = SeedVolume(10_000, 1024**2)
@@ -174,6 +177,7 @@ async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path):
         assert isinstance(board.app.screen, SeriesDialog)
 
 
+@pytest.mark.heavy
 async def test_the_graphs_follow_a_series_that_goes_on(tmp_path):
     async with open_screen(tmp_path) as board:
         series = result_samples.user_series(USERS)
@@ -186,6 +190,7 @@ async def test_the_graphs_follow_a_series_that_goes_on(tmp_path):
         assert "3 of 4 steps done" in board.text()
 
 
+@pytest.mark.heavy
 async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
@@ -228,6 +233,7 @@ async def test_a_warm_up_is_shown_while_it_lasts(tmp_path, step, in_table):
         assert step in text
 
 
+@pytest.mark.heavy
 async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.emit(ScenarioStarted("read-10u", board.clock.now, 10, 15.0, 100, 1024))
@@ -244,6 +250,7 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path)
         assert re.search(r"100\.0 .* 96\.1 … 103\.9", text)
 
 
+@pytest.mark.heavy
 async def test_the_payload_size_stays_in_the_header_beside_changed_settings(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
         await board.emit(replace(screen_story.configuration(), payload_steps=(10, 1024, 102_400), payload_bytes=10))

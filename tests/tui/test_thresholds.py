@@ -87,6 +87,7 @@ async def test_below_the_least_size_there_is_none(tmp_path):
         assert row(board) == ""
 
 
+@pytest.mark.heavy
 async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others(tmp_path):
     async with open_screen(tmp_path, (60, 24)) as board:
         others = [replace(FAST, expression=f"write.p({percent})<50ms") for percent in range(90, 99)]
@@ -109,6 +110,7 @@ async def test_a_broken_threshold_is_reported_once_in_a_note_and_in_the_log(tmp_
         assert [line.text for line in board.app.state.log.lines if "threshold" in line.text] == [words]
 
 
+@pytest.mark.heavy
 async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path):
     async with open_screen(tmp_path, (200, 60)) as board:
         await running(board, FAST, LOST)

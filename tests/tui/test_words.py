@@ -294,6 +294,7 @@ async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers
         assert "data damaged" not in "".join(board.lines()[: board.app.dashboard.cards.region.bottom])
 
 
+@pytest.mark.heavy
 async def test_the_toast_on_unchecked_writes_calls_a_node_by_its_name(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
         board.app.state.names = NodeNames({node: f"node-{number}" for number, node in enumerate(screen_story.NODES, 1)})

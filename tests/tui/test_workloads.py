@@ -2,6 +2,8 @@
 
 from dataclasses import replace
 
+import pytest
+
 from confman_tui.load.run_model.sample import OperationSample
 from confman_tui.session.events import Phase, PhaseChanged, SampleRecorded, ScenarioStarted
 from confman_tui.settings.workload import OperationKind
@@ -18,6 +20,7 @@ async def test_a_file_has_a_row_and_a_key(tmp_path):
         assert board.asked("run_scenarios") == [("run_scenarios", ("config-store",))]
 
 
+@pytest.mark.heavy
 async def test_a_chosen_preset_gets_a_row_with_live_results_per_operation(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("0", "enter")

@@ -105,6 +105,7 @@ class TestOneWriteOfThirty:
         assert (await verified(lambda trio: trio.delay(*lost_at(7), 600.0, 1, 2))).lost == 1
 
 
+@pytest.mark.heavy
 async def test_a_node_that_lags_in_many_namespaces_is_waited_for_once(monkeypatch):
     monkeypatch.setattr(f"{__name__}.NAMESPACES", tuple(f"bench-small-{at:03}" for at in range(30)))
 

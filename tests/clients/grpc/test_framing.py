@@ -188,6 +188,7 @@ PAYLOADS = st.binary(max_size=12) | st.binary(max_size=20).map(prefixed) | st.ju
 FRAMES = st.builds(frame, st.integers(0, 10), st.sampled_from([0, 1, 4, 5, 8, 44]), st.integers(0, 2), PAYLOADS)
 
 
+@pytest.mark.heavy
 @settings(max_examples=300, deadline=None)
 @given(st.booleans(), st.lists(FRAMES | st.sampled_from([BEGIN, EMPTY, END]) | st.binary(max_size=9), max_size=6))
 def test_arbitrary_frames_raise_only_grpc_errors_and_never_succeed_without_a_status(begun, frames):

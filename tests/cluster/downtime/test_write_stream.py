@@ -121,6 +121,7 @@ def test_the_order_in_which_reports_arrive_changes_nothing(seed, behaviour, max_
     assert bounds_of(shown) == bounds_of(in_order.windows)
 
 
+@pytest.mark.heavy
 @settings(max_examples=20, deadline=None)
 @given(seeds)
 def test_late_reports_of_a_healthy_cluster_are_no_downtime(seed):

@@ -278,6 +278,7 @@ def merged_seconds(reported):
     return whole
 
 
+@pytest.mark.heavy
 @given(reports)
 def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     reported,

@@ -77,6 +77,7 @@ def test_a_command_that_ends_with_its_node_waits_for_that_node(follow):
     followed.read_until(lambda: followed.command.starts == 2)
 
 
+@pytest.mark.heavy
 def test_a_new_start_repeats_no_line_and_misses_none(follow, tmp_path):
     log = tmp_path / "log"
     log.write_text("2026-12-31T07:00:00.100Z ERROR first\n   at Its.Frame()\n")
@@ -101,6 +102,7 @@ def test_a_command_has_no_terminal_and_no_input(follow):
     assert followed.texts[0] == "True ''"
 
 
+@pytest.mark.heavy
 def test_a_flood_is_reported_once_mostly_skipped_and_hides_no_win(follow):
     script = f"yes filler | head -n 9000; echo {shlex.quote(WIN)}; exec yes filler"
     followed = follow("sh", "-c", script)

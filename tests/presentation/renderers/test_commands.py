@@ -111,6 +111,7 @@ def test_markdown_is_appended_to_the_jobs_summary(tmp_path, monkeypatch):
         report(tmp_path, "one", "--format", "markdown")
 
 
+@pytest.mark.heavy
 def test_several_are_compared(tmp_path):
     for name in ("one", "two"):
         keep(tmp_path, name)

@@ -69,6 +69,7 @@ def compare_recorded(old, new):
     return list(map(compare_results, recorded_suite(old), recorded_suite(new)))
 
 
+@pytest.mark.heavy
 def test_no_pair_of_unchanged_suites_is_better_or_worse():
     assert {overall_verdict(compare_recorded(*pair)) for pair in permutations(UNCHANGED, 2)} == {"too few runs to say"}
 

@@ -22,12 +22,14 @@ def verdicts_on_drift(pairs, factor, orders=3):
         yield ExperimentResult(experiment_of(values)).overall
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("pairs", [6, 8])
 def test_recorded_drift_differs_from_itself_in_fewer_than_1_of_10_experiments(pairs):
     found = list(verdicts_on_drift(pairs, 1.0))
     assert found.count("no difference shown") >= 0.92 * len(found)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("factor", "verdict"), [(0.7, "worse"), (1 / 0.7, "better")])
 def test_a_planted_30_per_cent_is_found_in_recorded_drift(factor, verdict):
     found = list(verdicts_on_drift(8, factor))

@@ -38,6 +38,7 @@ def test_its_quantiles_too(freedom, confidence, stats):
     assert t_quantile(freedom, confidence) == pytest.approx(float(stats.t.ppf((1 + confidence) / 2, freedom)), rel=1e-7)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("old", "new"), [(2, 2), (3, 5), (5, 5), (4, 30)])
 def test_welch_as_scipy_has_it(old, new, stats):
     chance = random.Random(old * 100 + new)

@@ -62,6 +62,7 @@ def cleaning(event):
     return isinstance(event, ProgressMade) and event.activity is Phase.CLEANING
 
 
+@pytest.mark.heavy
 async def test_keys_of_other_programs_are_reported_and_left_alone(cluster):
     """Also where a name differs from one of this program's only in case, which Confman ignores."""
     async with ClusterClient(ADMIN, nodes=cluster.urls) as client:
@@ -134,6 +135,7 @@ async def test_another_tier_takes_the_place_of_the_first(cluster):
     assert namespaces(cluster) == set()
 
 
+@pytest.mark.heavy
 async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster):
     async with benchmark(cluster) as (session, recorded):
         await open_cluster(session)
@@ -146,6 +148,7 @@ async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster
     assert namespaces(cluster) == set()
 
 
+@pytest.mark.heavy
 async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster):
     cluster.namespaces.update({f"bench-large-{number:03d}": "left" for number in range(20)})
     async with benchmark(cluster) as (session, recorded):
@@ -216,6 +219,7 @@ async def test_a_run_without_a_folder_still_has_results(cluster, tmp_path):
         assert not session.cluster.monitor.recording_writes
 
 
+@pytest.mark.heavy
 async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster, monkeypatch):
     """Its own claim of the first try stands on the cluster; that must not refuse the second."""
 
@@ -232,6 +236,7 @@ async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster,
     assert namespaces(cluster) == set()
 
 
+@pytest.mark.heavy
 async def test_seeding_that_is_stopped_goes_on_with_the_next_run(cluster):
     async with benchmark(cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, ProgressMade) and event.activity is Phase.SEEDING, session.stop)

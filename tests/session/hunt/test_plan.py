@@ -91,6 +91,7 @@ def test_a_seed_repeats_the_random_patterns():
     assert {setup.lose_unsynced for setup in first} == {True, False}
 
 
+@pytest.mark.heavy
 def test_what_the_cluster_or_the_file_system_does_not_allow_is_left_out_with_the_reason(monkeypatch):
     monkeypatch.setattr(planning, "why_unsynced_data_is_unknown", lambda: "tmpfs does not tell")
     plan = plan_of("--launch direct.toml")

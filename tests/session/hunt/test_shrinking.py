@@ -102,6 +102,7 @@ def test_what_named_a_removed_step_takes_its_events_and_its_target(number, left)
     assert format_schedule(without_fault(parse(f"{schedule} until election"), number)) == left
 
 
+@pytest.mark.heavy
 def test_every_part_of_every_pattern_is_a_schedule():
     plan = plan_of("--demo --seed 1")
     pending = [*(pattern.faults(1.0) for pattern in PATTERNS), *map(faults_of, islice(plan.random_setups(), 40))]

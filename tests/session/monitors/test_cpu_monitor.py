@@ -97,6 +97,7 @@ def test_cpu_of_a_process_includes_its_children():
     assert reading.nodes == {}
 
 
+@pytest.mark.heavy
 def test_the_demos_nodes_are_not_counted_as_the_program():
     with child(BURN) as (process, _):
         measure = meter("http://n1", own_pids=lambda: {"http://n1": process.pid})

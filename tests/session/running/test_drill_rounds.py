@@ -67,6 +67,7 @@ async def test_rounds_are_measured_and_checked(kind):
     assert host.down == {}
 
 
+@pytest.mark.heavy
 async def test_the_downtime_limit_passes_or_fails():
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
@@ -141,6 +142,7 @@ class StopsWritesAfterElection(SimulatedHost):
         self.writes_fail_until = 0.0
 
 
+@pytest.mark.heavy
 async def test_a_downtime_that_only_our_undo_ends_fails_the_drill_despite_earlier_writes():
     host = await warmed(StopsWritesAfterElection(1e6))
     ended = await run_rounds(host, PLAN)
@@ -156,6 +158,7 @@ async def test_a_fault_lasts_until_a_second_outage_has_ended_by_itself():
     assert downtimes(ended.rounds) == pytest.approx([13.0] * 3, abs=0.1)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("outage_s", "code", "words"), [(4.0, 4, "exceeded between two"), (1.5, 0, "within the limit")]
 )
@@ -279,6 +282,7 @@ async def test_a_stop_ends_the_wait_for_a_node():
     assert verdict_of(ended).exit_code == 0
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("plan", [PLAN, replace(PLAN, kind=FaultKind.PAUSE), replace(PLAN, kind=FaultKind.STOP)])
 async def test_a_fault_is_undone_after_five_election_timeouts_without_a_leader(plan):
     host = await warmed(SimulatedHost(outage_s=20.0))
@@ -319,6 +323,7 @@ async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused():
     assert verdict_of(ended).exit_code == 11
 
 
+@pytest.mark.heavy
 async def test_a_node_that_is_down_ends_it_soon_and_is_named():
     host = await warmed(SimulatedHost())
     host.down[NODES[2]] = FaultKind.KILL
@@ -540,6 +545,7 @@ def test_the_verdict(
     assert words in drill_sentence(drill)
 
 
+@pytest.mark.heavy
 async def test_writes_that_are_denied_after_the_fault_are_not_blamed_on_the_cluster():
     host = await warmed(SimulatedHost())
     acknowledge = host.writes.record_acknowledgements

@@ -25,7 +25,7 @@ from tests.support.limited_cluster import Limited
 from tests.support.lying_servers import SEEDED, Whole, WritesOfTheRun
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 RESULTS = Path("results")
 PUTS = "--workload puts.toml"
@@ -57,7 +57,6 @@ def losing_write(number_to_lose):
     return lose
 
 
-@pytest.mark.heavy
 async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_path):
     ended = await run_command("--scenario write-stress-10u --users 1,3 --step 1", cluster)
     (series,) = ended.session.result.series
@@ -81,7 +80,6 @@ async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_p
     assert cluster.nodes[0].entries == {}
 
 
-@pytest.mark.heavy
 async def test_a_lost_write_in_the_first_step_fails_the_series():
     async with Whole(losing_write(2)) as cluster:
         ended = await run_command("--scenario write-1u --users 1,2 --step 1", cluster)
@@ -89,7 +87,6 @@ async def test_a_lost_write_in_the_first_step_fails_the_series():
     assert [result.verification.lost for result in ended.session.result.series[0].results] == [1, 0]
 
 
-@pytest.mark.heavy
 async def test_a_series_of_payloads_reads_values_of_each_size(cluster):
     sizes = []
 
@@ -116,7 +113,6 @@ async def test_an_interrupted_series_saves_the_steps_so_far(cluster):
     assert cluster.nodes[0].entries == {}
 
 
-@pytest.mark.heavy
 async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(cluster):
     async with open_session("sweep --entries 50,100,300 --duration 0.5", cluster) as (session, _):
         await run_sweep(session)
@@ -131,7 +127,6 @@ async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(clust
     assert cluster.nodes[0].entries == {}
 
 
-@pytest.mark.heavy
 async def test_a_sweep_below_the_tiers_size_or_of_too_much_data_is_refused(cluster):
     async with open_session("--duration 0.5", cluster, interactive=True) as (session, recorded):
         session.settings = replace(session.settings, entries=(10,))
@@ -146,7 +141,6 @@ async def test_a_sweep_below_the_tiers_size_or_of_too_much_data_is_refused(clust
             await run_sweep(session)
 
 
-@pytest.mark.heavy
 async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_size(cluster):
     for number in range(60):
         cluster.store("bench-small-000", f"left-{number}", "x")
@@ -159,7 +153,6 @@ async def test_a_sweep_on_a_cluster_with_leftovers_reads_and_writes_at_the_same_
     assert all(result["opening"]["left_out"] for result in point["results"])
 
 
-@pytest.mark.heavy
 async def test_a_sweep_that_is_stopped_keeps_its_results_and_removes_its_keys(cluster):
     async with open_session("sweep --entries 200,400 --duration 0.4", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SeriesStepEnded), session.stop)
@@ -172,7 +165,6 @@ async def test_a_sweep_that_is_stopped_keeps_its_results_and_removes_its_keys(cl
         assert result.outcome.failures == 0, "every seeded key is there"
 
 
-@pytest.mark.heavy
 async def test_several_rates_are_a_series():
     async with Limited(60) as cluster:
         ended = await run_command(f"{PUTS} --rate 20,120 --step 1 --json", cluster)
@@ -183,7 +175,6 @@ async def test_several_rates_are_a_series():
     )
 
 
-@pytest.mark.heavy
 async def test_a_search_finds_a_known_capacity_and_saves_it():
     async with Limited(60) as cluster:
         line = f"capacity {PUTS} --step 2 --rate 50 --max-rate 80 --threshold write.p(99)<1s --json"
@@ -199,7 +190,6 @@ async def test_a_search_finds_a_known_capacity_and_saves_it():
     assert "<failure" not in report_text(store, [saved], JUNIT)
 
 
-@pytest.mark.heavy
 async def test_a_search_backs_off_when_it_causes_an_election():
     async with Limited(60, elects_after_s=0.6) as cluster:
         ended = await run_command(f"capacity {PUTS} --step 2 --threshold write.p(99)<250ms --json", cluster)
@@ -208,7 +198,6 @@ async def test_a_search_backs_off_when_it_causes_an_election():
     assert max(trial["rate"] for trial in later) <= 80
 
 
-@pytest.mark.heavy
 async def test_searches_are_compared_by_their_capacity_unless_the_lower_one_is_only_a_bound(capsys):
     for label, limit, max_rate in (("old", 100, 40), ("capped", 100, 20), ("new", 15, 40)):
         line = f"capacity {PUTS} --step 1 --max-rate {max_rate} --repeat 2 --threshold write.p(99)<1s --label {label}"
@@ -221,7 +210,6 @@ async def test_searches_are_compared_by_their_capacity_unless_the_lower_one_is_o
     assert "capacity" in capsys.readouterr().err
 
 
-@pytest.mark.heavy
 async def test_a_lost_write_ends_the_search():
     # The warm-up creates 16 keys, and overwrites them 20 times.
     async with Whole(losing_write(44)) as cluster:

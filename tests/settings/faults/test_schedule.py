@@ -47,6 +47,7 @@ schedules = st.lists(hurts | partitions | revivals, min_size=1, max_size=8).map(
 )
 
 
+@pytest.mark.heavy
 @given(schedules)
 def test_a_written_schedule_is_read_back(schedule):
     assert parse(format_schedule(schedule)) == schedule

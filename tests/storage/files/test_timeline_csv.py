@@ -122,6 +122,7 @@ def test_a_discarded_timeline_leaves_the_earlier_one(tmp_path):
     assert [entry.name for entry in tmp_path.iterdir()] == [path.name]
 
 
+@pytest.mark.heavy
 def test_a_kill_keeps_both_the_earlier_file_and_the_rows_so_far(tmp_path):
     path = tmp_path / "a_timeline.csv"
     path.write_text("earlier")

@@ -181,6 +181,7 @@ def test_a_replay_has_its_own_bindings_only():
     assert touching <= live - set(REPLAY_KEYS.by_id)
 
 
+@pytest.mark.heavy
 async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path):
     async with open_replay(record(tmp_path, STORY), (120, 60)) as replay:
         await replay.press("question_mark")
@@ -191,6 +192,7 @@ async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path):
         assert not re.search(r"Run write-10u", text)
 
 
+@pytest.mark.heavy
 async def test_recorded_notes_come_over_the_screen_but_no_dialog_opens(tmp_path):
     story: list[tuple[float, Event]] = [*saturated_run(START)]
     story += [(START + 19, NoticeGiven(Level.WARNING, "a warning", START + 19))]

@@ -162,6 +162,7 @@ async def test_o_writes_the_report_and_says_where(tmp_path):
         assert board.app.screen is screen
 
 
+@pytest.mark.heavy
 async def test_p_replays_a_run_and_question_mark_shows_the_keys(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
@@ -175,6 +176,7 @@ async def test_p_replays_a_run_and_question_mark_shows_the_keys(tmp_path):
         assert board.app.screen is screen
 
 
+@pytest.mark.heavy
 async def test_d_asks_and_removes_the_marked_runs(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path, (80, 24)) as board:
@@ -252,6 +254,7 @@ async def test_a_read_only_folder_is_read_and_labelling_says_why_not():
                 await works(board, lambda: shown_ids(screen) == ids, "the runs read again")
 
 
+@pytest.mark.heavy
 async def test_saved_runs_are_not_read_during_in_process_load(tmp_path):
     three(tmp_path)
     run = (
@@ -273,6 +276,7 @@ async def test_saved_runs_are_not_read_during_in_process_load(tmp_path):
             assert "Not during write-10u" in board.toasts()[-1]
 
 
+@pytest.mark.heavy
 async def test_the_screen_goes_on_while_a_slow_disk_is_read(tmp_path, monkeypatch):
     three(tmp_path)
     goes_on, read = threading.Event(), reading.list_runs

@@ -55,6 +55,7 @@ def test_merging_keeps_sums_and_peaks(parts, seconds):
     assert {bucket.scenario for bucket in merged} == {bucket.scenario for bucket in one_by_one}
 
 
+@pytest.mark.heavy
 @settings(max_examples=12, deadline=None)
 @given(st.lists(buckets, min_size=1, max_size=60), st.integers(100, 500))
 def test_aging_loses_no_sum_and_no_peak(parts, times):

@@ -148,6 +148,7 @@ async def acquire_in_a_container(client, watch, folder, monkeypatch):
         return boxed, await TierLease.acquire(client, watch.leader, ["box"], "small", folder / "box")
 
 
+@pytest.mark.heavy
 async def test_a_claim_from_another_container_lives_while_it_is_renewed(demo, tmp_path, monkeypatch):
     monkeypatch.setattr(claims, "RENEW_EVERY_S", 0.05)
     async with watched_client(demo.urls) as (client, watch):
@@ -204,6 +205,7 @@ async def test_an_unreadable_claim_is_respected(demo, tmp_path):
         await client.delete_namespace(leader, space)
 
 
+@pytest.mark.heavy
 async def test_of_two_that_begin_at_once_at_most_one_stays(demo, tmp_path, monkeypatch):
     """As from two machines: each with a lock folder of its own, and none of the claims of a process here."""
     monkeypatch.setattr(TierOwner, "has_exited", property(lambda owner: False))

@@ -44,6 +44,7 @@ def test_a_seeded_value_has_exactly_its_length_and_follows_from_its_key(size):
     assert size < 16 or seeded_value("bench-a", "key-2", size) != text
 
 
+@pytest.mark.heavy
 async def test_seeding_cleaning_and_everything_between(demo, go_on):
     """One story, because each step is the next one's state."""
     async with watched_client(demo.urls) as (client, watch):

@@ -74,6 +74,7 @@ async def test_of_waiting_requests_the_newest_counts(renderer):
     assert len(widths) == 3, "one in progress, of the rest the newest, and the other graph's"
 
 
+@pytest.mark.heavy
 async def test_cancelled_requests_are_not_delivered(renderer):
     answers: list[Rows] = []
     renderer.request("a", spec(), answers.append)
@@ -157,6 +158,7 @@ async def test_a_stuck_child_is_replaced(renderer, monkeypatch):
     assert gone(first)
 
 
+@pytest.mark.heavy
 async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once():
     notices: list[str] = []
     renderer = ChartRenderer(notices.append, command=[sys.executable, "-c", "raise SystemExit(3)"], restart_gap_s=0.05)
