@@ -65,8 +65,9 @@ def finding_remarks(findings: Iterable[Finding], names: NodeNames = NO_NAMES) ->
 def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
     """Return a page's ``warnings``, ``notes`` and ``passed_checks``. One cause is said once, with all that have it."""
     places: dict[tuple[str, Status, str], tuple[Remark, list[str]]] = {}
-    for one in _with_each_warning_once(list(remarks)):
-        places.setdefault((one.check, one.status, one.cause), (one, []))[1].append(one.where)
+    for remark in _with_each_warning_once(list(remarks)):
+        _, where = places.setdefault((remark.check, remark.status, remark.cause), (remark, []))
+        where.append(remark.where)
     merged = [replace(one, where=", ".join(dict.fromkeys(filter(None, where)))) for one, where in places.values()]
     merged.sort(key=lambda one: list(STATUS_MARKS).index(one.status))
     return {
