@@ -99,6 +99,7 @@ class Session:
         self.stops = Stops()
         self.unexpected_error: BaseException | None = None
         """What has made the session `fail`."""
+        self.failure_notice: NoticeGiven | None = None
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
         self.final_checks = FinalChecks(clock)
@@ -204,10 +205,13 @@ class Session:
     def report_finding(self, finding: Finding) -> None:
         """Tell the user of a finding, which is the command's own until one of its parts has it."""
         self.tree.add_finding(finding)
+        self.emit(self._notice_of(finding))
+
+    def _notice_of(self, finding: Finding) -> NoticeGiven:
         level = Level.ERROR if finding.exit_code else Level.WARNING
         statement = finding.statements[0] if len(finding.statements) == 1 else None
         text = notice_text(finding, self.node_names)
-        self.emit(NoticeGiven(level, text, self.clock(), finding.exit_code, statement=statement))
+        return NoticeGiven(level, text, self.clock(), finding.exit_code, statement=statement)
 
     def report_idle(self) -> None:
         if not self.stops.exiting.is_set():
@@ -288,7 +292,8 @@ class Session:
         if self.run is not None:
             self.run.findings.append(finding)
         self.interrupt()
-        self.report_finding(finding)
+        self.failure_notice = self._notice_of(finding)
+        self.emit(self.failure_notice)
         if self.connection is not None and self.interactive and not self._closed:  # a schedule undoes its own faults
             with contextlib.suppress(FaultRefusedError):  # `close` names the nodes that stay impaired
                 self.connection.incidents.fault_tracker.undo_all(by=BY_EXIT, if_any=True)

@@ -29,7 +29,7 @@ from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
+from confman_tui.session.events import Event, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import Activity, ActivityRunner
@@ -109,6 +109,11 @@ class SessionThread:
     def crash(self) -> BaseException | None:
         """The exception that has kept the session from closing in order, if any."""
         return self._crash
+
+    @property
+    def failure_notice(self) -> NoticeGiven | None:
+        """What the session has said of the unexpected error that made it close, if any."""
+        return self._session.failure_notice if self._session is not None else None
 
     @property
     def result(self) -> CommandResult:
@@ -202,14 +207,13 @@ class SessionThread:
         try:
             with event_loop.supervising(partial(self._fail, session)):
                 await self._quit_event_on_loop.wait()
+                await event_loop.cancel_and_wait([following, connecting])  # before their connection is closed
                 await activities.shut_down(STOP_WITHIN_S if command is None else None)
                 with contextlib.suppress(TimeoutError):
                     await session.close(within_s=CLOSE_WITHIN_S)
         except Exception as error:
             self._crash = self._crash or error
         finally:
-            following.cancel()
-            connecting.cancel()
             session.abandon()
             self._emit(PhaseChanged(Phase.CLOSED, now()))
 

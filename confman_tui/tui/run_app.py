@@ -41,6 +41,8 @@ def run_session(
 ) -> StageOutcome:
     """Show a dashboard until it closes, and make sure that its session ends too."""
     has_ended = _show_until_closed(app, session, earlier)
+    if session.failure_notice is not None:  # its toast has closed with the dashboard
+        app.shutdown_problems.append(session.failure_notice)
     result = session.conclude([*app.findings(), *_findings_on_the_session(app, session, has_ended=has_ended)])
     verdict = result.verdict
     earlier_runs = sum(outcome.run_count for outcome in earlier)

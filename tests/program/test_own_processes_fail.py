@@ -11,7 +11,7 @@ from confman_tui.core.supervision import take_unexpected
 from confman_tui.faults.guard import Guard, Task, Undo
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.program import StartedProgram
-from tests.support.terminal import TerminalProgram
+from tests.support.terminal import LEFT_ALTERNATE_SCREEN, TerminalProgram
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -24,6 +24,8 @@ STREAMS = "observer.stream_process"
 RELAY = "launch.links.relay"
 WORKER = "load.workers.local_worker"
 LOCUSTFILE_WORKER = "load.locustfiles.entry"
+ON_POLL = "cluster.view:ViewMachine.apply"
+ON_WRITES = "session.monitors.incidents:IncidentTracker.on_writes"
 LINES = {
     OBSERVER: f"{WRITES} --check-reads strict",
     READER: WRITES,
@@ -177,7 +179,7 @@ def test_a_bug_in_a_child_ends_the_run(tmp_path, module, place):
     ("line", "place"),
     [
         pytest.param(WRITES, "session.event_log.event_file:EventsWriter._flush", id="thread"),
-        pytest.param(WRITES, "cluster.view:ViewMachine.apply", id="callback"),
+        pytest.param(WRITES, ON_POLL, id="callback"),
         pytest.param(WRITES, "load.request_sender:UserRequestSender._attempt_until_final", id="request"),
         pytest.param(LINES[WORKER], "load.workers.master_side.master:Master._check_worker", id="greenlet"),
     ],
@@ -202,13 +204,20 @@ def test_a_guard_with_a_bug_reports_it_and_still_undoes_its_fault(tmp_path, monk
     assert (tmp_path / "undone").exists()
 
 
-def test_the_dashboard_closes_and_says_why(tmp_path):
-    bug = with_bug(tmp_path, "--demo", "session.monitors.incidents:IncidentTracker.on_writes")
-    program = TerminalProgram(["--demo", "--demo-ports", "auto", "--duration", "120"], tmp_path, **bug)
+@pytest.mark.parametrize(
+    ("command", "prepare", "place"),
+    [
+        pytest.param(["--duration", "120"], TerminalProgram.start_writing, ON_WRITES, id="run"),
+        pytest.param([], TerminalProgram.wait_idle, ON_POLL, id="idle"),
+        pytest.param(["watch"], lambda program: program.wait_shows("★"), ON_POLL, id="watch"),
+    ],
+)
+def test_the_dashboard_closes_and_says_why(tmp_path, command, prepare, place):
+    bug = with_bug(tmp_path, "--demo", place)
+    program = TerminalProgram([*command, "--demo", "--demo-ports", "auto"], tmp_path, **bug)
     try:
-        program.start_writing()
+        prepare(program)
         assert_ends_with_traceback(program)
-        program.wait_restored()
-        program.wait_shows("internal error")
+        wait_for(lambda: b"internal error" in program.written.partition(LEFT_ALTERNATE_SCREEN)[2], program.said)
     finally:
         program.end()

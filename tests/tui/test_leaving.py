@@ -81,6 +81,12 @@ async def test_quitting_without_a_cluster_exits_with_the_no_cluster_code(tmp_pat
         assert await left(board) == EXIT_NO_CLUSTER
 
 
+@pytest.mark.parametrize(("found", "said"), [(False, "no node has responded"), (True, "no elections since")])
+async def test_a_watch_without_a_verdict_says_only_what_it_has_seen(tmp_path, found, said):
+    async with open_screen(tmp_path, found=found, read_only=True) as board:
+        assert board.app.exit_message(CommandResult()).startswith(f"no verdict: {said}")
+
+
 async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.closes_at_once = False

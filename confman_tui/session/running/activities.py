@@ -202,6 +202,8 @@ class ActivityRunner:
             self._session.require_writable()
             tracker = self._session.cluster.incidents.fault_tracker
             await tracker.prepare(kind, node, [node], by=BY_USER)
+            if self._session.stops.exiting.is_set():
+                return
             if node == ALL:
                 tracker.cut_power(kind, BY_USER)
             else:

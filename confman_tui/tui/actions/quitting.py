@@ -87,7 +87,9 @@ class QuitActions(BaseApp):
         that, and the shutdown problems that the summary of ``summarized`` lacks."""
         parts = []
         if (watched := self.state.watch_summary) is not None:
-            if not has_verdict:
+            if not (has_verdict or watched.node_ever_responded):
+                parts.append("no verdict: no node has responded")
+            elif not has_verdict:
                 parts.append(f"no verdict: {monitoring_headline_text(watched, self.options.clock())}")
             parts.append(f"files in {self.options.output_dir}")
         parts += (notice.text for notice in self.shutdown_problems if not is_in_summary(notice, summarized))
