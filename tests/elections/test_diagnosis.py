@@ -100,6 +100,25 @@ def test_a_leader_that_is_started_again_and_wins_has_ended():
     assert causes("0.1 a down; 1.5 a leads 2") == "unknown"
 
 
+@pytest.mark.parametrize("system", TIMEOUTS_S)
+def test_a_leader_that_refuses_us_but_stays_the_leader_has_not_ended(system):
+    assert causes("0.1 a down; 8 a leads 2", system, is_stall=True, end_s=0.15) == "unknown"
+    assert causes("0.1 a down", system, is_stall=True, end_s=0.15) == "unknown"
+
+
+@pytest.mark.parametrize("system", TIMEOUTS_S)
+def test_a_leader_that_steps_down_behind_its_closed_port_has_not_ended(system):
+    step_down = line(1.4, "a", "step_down", reason="no_quorum")
+    diagnosis = diagnose(evidence(KILLED, system, logged=[step_down]))
+    assert " ".join(diagnosis.causes) == "leader_cut_off leader_left other"
+    assert diagnosis.certain_cause is DiagnosedCause.OTHER
+    assert diagnosis_text(diagnosis, str).startswith("a refused connections; its process ran meanwhile. Usual causes")
+
+    assert causes(KILLED, system, logged=[line(0.15, "a", "step_down")]) == "leader_ended"
+    assert causes(KILLED, system, logged=[line(0.8, "a", "back"), step_down]) == "leader_ended"
+    assert causes(f"{KILLED}; 3 a follows 3 b", system, logged=[line(9, "a", "step_down")]) == "leader_ended"
+
+
 def test_silence_of_all_nodes_at_once_says_nothing():
     assert causes(f"0.1 a silent; 0.1 b silent; 0.2 c silent; {B_WINS_LATE}") == "unknown"
 

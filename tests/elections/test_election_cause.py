@@ -42,7 +42,7 @@ def judged(replay):
 @pytest.mark.parametrize(
     ("name", "evidence"),
     [
-        ("leader_kill", "the old leader refused connections: its process had ended"),
+        ("leader_kill", "the old leader refused connections"),
         ("leader_pause", "the old leader had not answered for 4."),
         ("leader_pause_short", "the old leader had not answered for 4."),
         ("no_quorum", "2 of 3 nodes did not answer: the old leader had no majority"),

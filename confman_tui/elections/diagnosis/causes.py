@@ -132,7 +132,9 @@ class ElectionDiagnosis:
         seen = self.evidence[0].kind if self.evidence else None
         if seen is SymptomKind.SILENT and self.symptom(SymptomKind.SERVED_METRICS) is None:
             return DiagnosedCause.LEADER_SILENT
-        return DiagnosedCause.LEADER_ENDED if seen is SymptomKind.REFUSED else DiagnosedCause.OTHER
+        if seen is SymptomKind.REFUSED and self.symptom(SymptomKind.RAN_WHILE_SILENT) is None:
+            return DiagnosedCause.LEADER_ENDED
+        return DiagnosedCause.OTHER
 
     @property
     def label(self) -> str:

@@ -5,7 +5,7 @@ What came first decides which causes are possible at all, since everything later
     our fault, or a restart of all nodes      that
     a write to disk failed                    see `from_logs.py`
     too many voters went away                 no quorum
-    the leader refused connections            it ended, or left
+    the leader refused connections            it ended or left, unless it was seen to run on
     the leader fell silent                    see `silent.py`
     the leader kept responding                see `responding.py`
 
@@ -28,6 +28,7 @@ from confman_tui.elections.diagnosis.responding import of_downtime_under_leader,
 from confman_tui.elections.diagnosis.silent import causal_silence, of_silent_leader
 from confman_tui.elections.diagnosis.strain import Strain
 from confman_tui.elections.diagnosis.usual_causes import usual_causes
+from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
 
 _MAY_HAVE_HANDED_OVER_WITHIN_S = 0.55
@@ -162,13 +163,27 @@ def _of_ended_leader(course: Course, down: Stretch) -> ElectionDiagnosis:
     refused = Symptom(SymptomKind.REFUSED, leader)
     if _all_down_at(course) <= down.start_s + SAME_MOMENT_S and course.others:
         return of_unknown_cause(Symptom(SymptomKind.NONE_RESPONDED))
-    if course.standing_at(leader, down.end_s) is Standing.LEADS and course.deposed_s > down.end_s:
+    has_stayed = course.loss.is_stall or course.standing_at(leader, down.end_s) is Standing.LEADS
+    if has_stayed and course.deposed_s > down.end_s:
         return of_unknown_cause(refused)  # the same process leads on, so only its port or our path to it was closed
     if (leaving := sign_of_leaving(course)) is not None:
         return ElectionDiagnosis((Cause.LEADER_LEFT,), leader, (leaving, refused))
+    if _has_stepped_down_during(course, down):
+        seen = [refused, Symptom(SymptomKind.RAN_WHILE_SILENT, leader)]
+        return usual_causes(seen, [Cause.LEADER_CUT_OFF, Cause.LEADER_LEFT])
     if _may_have_handed_over(course, down):
         return usual_causes([refused], [Cause.LEADER_ENDED, Cause.LEADER_LEFT])
     return ElectionDiagnosis((Cause.LEADER_ENDED,), leader, (refused,))
+
+
+def _has_stepped_down_during(course: Course, down: Stretch) -> bool:
+    """Return whether the leader's process logged its step-down well after it began to refuse us, as it does behind a
+    firewall that rejects connections."""
+    if (step_down := course.logged_step_down) is None:
+        return False
+    starts = course.logged_in_tenure(course.leader, ElectionEventKind.BACK)
+    until_s = min((down.end_s, *(start.at_s for start in starts)))
+    return down.start_s + SAME_MOMENT_S < step_down.at_s - step_down.uncertainty_s < until_s
 
 
 def _may_have_handed_over(course: Course, down: Stretch) -> bool:

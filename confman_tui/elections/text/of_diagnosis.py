@@ -43,7 +43,7 @@ _WAYS_OF_LEAVING = {
     SymptomKind.LOGGED_HANDOVER: "handed over its leadership, and stopped",
 }
 _ADVICE = {
-    Cause.LEADER_ENDED: "find out why its process ended: see the end of its log, and the kernel's",
+    Cause.LEADER_ENDED: "see whether its process has ended, and why: read the end of its log, and the kernel's",
     Cause.LEADER_SILENT: "read its log; usual causes are a pause, too little CPU or a lost host, but there are others",
     Cause.LEADER_CUT_OFF: "read its log; usual causes are the network or a firewall, but there are others",
     Cause.SLOW_DISK: "give it a faster disk",
@@ -99,7 +99,9 @@ def _seen_text(diagnosis: ElectionDiagnosis, leader: str, name_of: NodeNames, *,
     """Say what happened, in words that are true whatever the cause."""
     if (kept_leading := diagnosis.symptom(SymptomKind.KEPT_LEADING)) is not None:
         return symptom_text(kept_leading, name_of)
-    if diagnosis.symptom(SymptomKind.REFUSED):
+    if (refused := diagnosis.symptom(SymptomKind.REFUSED)) is not None:
+        if diagnosis.symptom(SymptomKind.RAN_WHILE_SILENT):
+            return symptom_text(refused, name_of)
         return (
             f"{leader} stopped leading, and went down"
             if diagnosis.symptom(SymptomKind.STEPPED_DOWN)

@@ -103,7 +103,7 @@ class CauseDiagnosis:
     evidence: str
 
 
-LEADER_REFUSED = CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
+LEADER_REFUSED = CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections")
 
 
 @dataclass(frozen=True, slots=True)
