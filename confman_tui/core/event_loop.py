@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
+import traceback
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from concurrent.futures import Future
 from typing import Any, TypeVar, TypeVarTuple
@@ -48,11 +49,19 @@ def run(main: Coroutine[Any, Any, _Result]) -> _Result:
 def report_error_of_callback(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
     """A loop's exception handler. It leaves out connections that break, and the tasks and generators of libraries."""
     error = context.get("exception")
-    is_of_connection = isinstance(error, OSError) and "handle" not in context
+    is_of_connection = "handle" not in context and (isinstance(error, OSError) or _is_write_to_closed_socket(error))
     if error is None or is_of_connection or context.keys() & {"future", "task", "asyncgen"}:
         loop.default_exception_handler(context)
     else:
         report_unexpected(error)
+
+
+def _is_write_to_closed_socket(error: BaseException | None) -> bool:
+    """Return whether uvloop's TLS layer has flushed by itself to a socket that had just been closed. It raises no
+    `OSError` then, and the connection's request fails like any other whose connection breaks."""
+    if not isinstance(error, RuntimeError) or "the handler is closed" not in str(error):
+        return False
+    return all(frame.filename.startswith("uvloop") for frame in traceback.extract_tb(error.__traceback__))
 
 
 def start_task(
