@@ -49,7 +49,9 @@ def run(main: Coroutine[Any, Any, _Result]) -> _Result:
 def report_error_of_callback(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
     """A loop's exception handler. It leaves out connections that break, and the tasks and generators of libraries."""
     error = context.get("exception")
-    is_of_connection = "handle" not in context and (isinstance(error, OSError) or _is_write_to_closed_socket(error))
+    if _is_write_to_closed_socket(error):
+        return
+    is_of_connection = isinstance(error, OSError) and "handle" not in context
     if error is None or is_of_connection or context.keys() & {"future", "task", "asyncgen"}:
         loop.default_exception_handler(context)
     else:

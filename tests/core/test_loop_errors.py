@@ -23,7 +23,7 @@ async def error_of_a_write_after_closing():
 
 
 @pytest.mark.parametrize("is_our_write", [False, True])
-def test_a_write_to_a_closed_socket_is_a_bug_only_if_our_code_made_it(is_our_write):
+def test_a_write_to_a_closed_socket_is_a_bug_only_if_our_code_made_it(is_our_write, caplog):
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         error = runner.run(error_of_a_write_after_closing())
         if not is_our_write:  # only uvloop's frames remain, as when its TLS layer flushes
@@ -31,3 +31,4 @@ def test_a_write_to_a_closed_socket_is_a_bug_only_if_our_code_made_it(is_our_wri
         context = {"message": "Fatal error on SSL protocol", "exception": error, "transport": None}
         report_error_of_callback(runner.get_loop(), context)
     assert list(take_unexpected()) == ([error] if is_our_write else [])
+    assert not caplog.records
