@@ -226,7 +226,7 @@ async def one_silent():
         assert len(server.requests) == 3
 
 
-async def test_the_key_goes_to_no_node_that_is_not_conmetricd():
+async def test_the_key_goes_to_no_node_that_is_not_configured():
     async with answering(http(200, "{}")) as elsewhere:
         there = f"Location: {elsewhere.url}/api/v1/namespaces/n/config/k"
         async with answering(http(307, "", there)) as server, ClusterClient(ADMIN, nodes=(server.url,)) as client:

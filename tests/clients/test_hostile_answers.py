@@ -211,7 +211,7 @@ async def test_a_poll_of_such_a_node_reports_the_reason(reply, words):
 
 @pytest.mark.parametrize("status", [307, 308])
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-async def test_one_redirect_to_a_conmetricd_node_is_followed(ask, status):
+async def test_one_redirect_to_a_configured_node_is_followed(ask, status):
     def answer(request):
         single = b"/config/k" in request
         body = b'{"namespace":"n","key":"k","value":"v"}' if single else b"[]"
@@ -230,7 +230,7 @@ async def test_one_redirect_to_a_conmetricd_node_is_followed(ask, status):
 @pytest.mark.heavy
 @pytest.mark.parametrize("status", [301, 302, 303, 307, 308])
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
-async def test_no_key_leaves_the_conmetricd_nodes(ask, status):
+async def test_no_key_leaves_the_configured_nodes(ask, status):
     async with hostile(Reply(body=b"[]")) as foreign:
         places = [foreign.url, foreign.url.replace("127.0.0.1", "user:word@127.0.0.1"), f"//{foreign.url[7:]}"]
         replies = [Reply(status, {"Location": f"{place}/x"}) for place in places]

@@ -79,7 +79,7 @@ def test_requests_that_were_refused_together_share_one_login():
         ([(302, "b")], [NextAction.REDIRECTED_AWAY]),
     ],
 )
-def test_one_redirect_to_a_conmetricd_node_is_followed(responses, steps):
+def test_one_redirect_to_a_configured_node_is_followed(responses, steps):
     call = RequestPolicy(
         "a", Credentials(Access(), "key"), lambda location, node: location if location in "ab" else None
     )

@@ -35,7 +35,7 @@ ASKED = "http://127.0.0.1:6200/api/v1/namespaces/a/config/b"
         ("  http://127.0.0.1:6100/ ", NODES[0]),
     ],
 )
-def test_a_location_means_a_conmetricd_node(location, node):
+def test_a_location_means_a_configured_node(location, node):
     assert target_of(location, ASKED, NODES) == node
 
 
@@ -91,7 +91,7 @@ def test_a_name_of_the_loopback_means_the_only_node_there_at_that_port():
     assert target_of("https://127.0.0.1:1/", "http://localhost:1", ("http://localhost:1",)) is None
 
 
-def test_a_name_that_nodes_use_means_the_conmetricd_node_alone():
+def test_a_name_that_nodes_use_means_the_configured_node_alone():
     others = {"http://conf-2.internal:8080": NODES[1], "http://gone.internal:8080": "http://not-configured:1"}
     assert target_of("http://conf-2.internal:8080/a?b", ASKED, NODES, others) == NODES[1]
     assert target_of("http://user@conf-2.internal:8080/a", ASKED, NODES, others) is None

@@ -24,7 +24,7 @@ def kinds(health):
         ("Lfl", None, "healthy"),
     ],
 )
-def test_the_conmetricd_size_counts(letters, configured, state):
+def test_the_configured_size_counts(letters, configured, state):
     tracker = HealthTracker(HealthLimits())
     tracker.record_poll(replace(poll_of(0, Vitals()), intended_voters=configured))
     health = tracker.assess(view_of(letters))

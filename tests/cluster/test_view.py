@@ -401,7 +401,7 @@ def test_a_node_that_a_restore_forgot_stays_behind(settled):
     assert settled.view(0).leader == C, "the old node has joined them, and brought its term"
 
 
-def test_a_leader_that_is_no_conmetricd_node_is_reported_once(settled):
+def test_a_leader_that_is_no_configured_node_is_reported_once(settled):
     elsewhere = "http://127.0.0.1:7000"
     feed(settled, failure(A, 11.0, PollKind.REFUSED))
     facts = feed(

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.consul
 WRITE = ["--headless", "--scenario", "write-10u"]
 
 
-def test_runs_stay_below_the_conmetricd_limit(tmp_path):
+def test_runs_stay_below_the_configured_limit(tmp_path):
     with consul_cluster(1, config={"limits": {"http_max_conns_per_client": 120}}) as cluster:
         refused = run([*WRITE, *cluster.flags, "--users", "150", "--no-cleanup"], tmp_path)
         assert cluster.keys() == []

@@ -128,7 +128,7 @@ def test_a_registry_that_is_not_there_is_refused(tmp_path):
         read_registry(tmp_path / "none.json")
 
 
-def test_bench_variables_conmetric_the_context():
+def test_bench_variables_configure_the_context():
     shared = context_from_variables({**GOOD, "BENCH_PAYLOAD_SIZE": "10"}, "http://h:1/", reads=False, writes=True)
     write = shared.writes.next()
     assert write.namespace == "bench-small-000"

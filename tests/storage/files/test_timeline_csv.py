@@ -161,7 +161,7 @@ def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path):
     assert writer.close() is None
 
 
-def test_a_node_that_is_not_conmetricd_adds_no_column(tmp_path):
+def test_a_node_that_is_not_configured_adds_no_column(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES[:1])
     writer.append_row(replace(result_samples.sample(), per_node={"http://elsewhere:1": 3}), result_samples.view())
     path = writer.close()
