@@ -145,9 +145,10 @@ async def simulation(tmp_path, monkeypatch):
     assert asyncio.get_running_loop().unhandled == []
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def demo():
-    """Three nodes that nobody harms. Their leader outlasts a busy machine."""
+    """Three nodes that nobody harms. Their leader outlasts a busy machine. They end with the module, since a minute
+    of their heartbeats costs more than a new start."""
     with ready_cluster(3, (1500, 3000), heartbeat_ms=60) as cluster:
         yield cluster
 
