@@ -75,6 +75,10 @@ class NodeActivity:
     restarts: int = 0
     """Process restarts. Activity between the last scrape and a restart is lost."""
 
+    @property
+    def midpoint(self) -> float:
+        return (self.since + self.until) / 2
+
     def merged(self, *others: NodeActivity) -> NodeActivity:
         spans = (self, *others)
         return NodeActivity(

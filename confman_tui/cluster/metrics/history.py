@@ -54,6 +54,14 @@ class MetricsHistory:
             earlier = self.totals.get(scrape.node)
             self.totals[scrape.node] = scrape.activity if earlier is None else earlier.merged(scrape.activity)
 
+    def take_spans_before(self, at: float) -> list[tuple[str, NodeActivity]]:
+        """Remove and return the spans that ended before this time, with their nodes. A node's latest span stays."""
+        taken = []
+        for node, spans in self._spans.items():
+            while len(spans) > 1 and spans[0].until < at:
+                taken.append((node, spans.popleft()))
+        return taken
+
     def last_span_end(self, node: str) -> float | None:
         spans = self._spans.get(node)
         return spans[-1].until if spans else None
@@ -88,7 +96,7 @@ class MetricsHistory:
     def activity_in_run(self, node: str, began: float, ended: float = inf) -> NodeActivity | None:
         """Sum the spans whose midpoint lies in the run, since scrapes don't align with its ends; None without any."""
         spans = self._spans_ending_after(node, began)
-        return sum_of(span for span in spans if began <= (span.since + span.until) / 2 < ended)
+        return sum_of(span for span in spans if began <= span.midpoint < ended)
 
     def _spans_ending_after(self, node: str, since: float) -> Iterable[NodeActivity]:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))

@@ -6,13 +6,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Protocol
 
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.checks.examples.of_keys import late_phantom_example
 from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK, Reason
 from confman_tui.core.event_loop import sleep_or_until_set
@@ -32,6 +33,7 @@ from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.node_data import with_note_on_late_failure
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
+from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.wording.verdicts import late_phantoms_text
 
 READ_TIMEOUT_ON_QUIT_S = 1.0
@@ -53,6 +55,20 @@ class LateWritesHost(Protocol):
     def report_finding(self, finding: Finding) -> None: ...
 
 
+@dataclass(frozen=True, slots=True)
+class _VerifiedRun:
+    """What is needed to correct a run's result. Keeping the whole `ScenarioRun` would make a long session grow."""
+
+    name: str
+    started: float | None
+    step_stem: str
+    errors_and_marks: list[NodeLogLine]
+    writer: ResultWriter
+
+    def publish(self, result: ScenarioResult) -> ScenarioResult:
+        return self.writer.publish_scenario(result, self.step_stem)
+
+
 class LateWriteCheck:
     """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
@@ -61,7 +77,7 @@ class LateWriteCheck:
         self._cluster = cluster
         self._session = session
         self._rejected_writes = RefusedWrites()
-        self._runs: dict[str, ScenarioRun] = {}
+        self._runs: dict[str, _VerifiedRun] = {}
         """The runs that have rejected writes, by the name under which these are remembered."""
 
     async def add_run(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
@@ -72,7 +88,8 @@ class LateWriteCheck:
             name, log, run.plan.payload_bytes, run.entries_before, phantoms, run.plan.warmup_keys
         )
         if len(self._rejected_writes) > known_count:
-            self._runs[name] = run
+            started = None if run.outcome is None else run.outcome.started
+            self._runs[name] = _VerifiedRun(run.name, started, run.step_stem, run.nodes.errors_and_marks(), run.writer)
 
     async def check_before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
@@ -140,10 +157,10 @@ class LateWriteCheck:
                 statement = RejectedWritesUnread(unread=unread, of=reading.write_count, stop_cause=checks.stop_cause)
                 self._session.report_finding(Finding.of_statement(EXIT_OK, statement))
 
-    def _result_of(self, run: ScenarioRun) -> ScenarioResult | None:
-        return None if run.outcome is None else self._session.tree.run_begun_at(run.outcome.started)
+    def _result_of(self, run: _VerifiedRun) -> ScenarioResult | None:
+        return None if run.started is None else self._session.tree.run_begun_at(run.started)
 
-    def _was_not_read_back(self, run: ScenarioRun) -> bool:
+    def _was_not_read_back(self, run: _VerifiedRun) -> bool:
         """Return whether the run's own verdict says already that its writes were not checked."""
         result = self._result_of(run)
         return result is not None and result.verification is not None and result.verification.inconclusive
@@ -164,9 +181,7 @@ class LateWriteCheck:
             reading.first_key_by_run[name], reading.wrong_nodes_by_run[name], first_request_at(result)
         )
         incidents = self._cluster.incidents
-        surroundings = Surroundings(
-            incidents.faults, incidents.elections, run.nodes.errors_and_marks(), result.node_names
-        )
+        surroundings = Surroundings(incidents.faults, incidents.elections, run.errors_and_marks, result.node_names)
         result = with_late_example(amended_by_late_writes(result, keys), surroundings.around(example))
         run.writer.save_scenario(result)
         holder = session.tree.amend(result)
@@ -177,7 +192,7 @@ class LateWriteCheck:
             session.tree.add_part(run.writer.write_drill(replace(holder, load=run.publish(result))))
         else:
             run.publish(result)
-            session.tree.add_part(session.saver.save_series(holder, run.settings, publishes=publishes))
+            session.tree.add_part(session.saver.save_series(holder, run.writer.settings, publishes=publishes))
         session.emit(RunAmended(result))
 
     def _report_phase(self, detail: str) -> None:

@@ -61,6 +61,7 @@ from confman_tui.session.events import (
 from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
 from confman_tui.session.saving.quota_guard import QuotaGuard
+from confman_tui.session.saving.run_activity import RunActivity
 from confman_tui.session.saving.run_failures import RunFailures
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
@@ -68,6 +69,7 @@ from confman_tui.session.saving.run_gaps import with_what_gaps_can_hide
 from confman_tui.session.saving.run_load import RunLoad
 from confman_tui.session.saving.run_nodes import RunNodes
 from confman_tui.session.saving.timeline_row import NextTimelineRow
+from confman_tui.session.saving.write_errors import WriteErrors
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.settings.faults.schedule import Schedule, format_schedule
@@ -128,13 +130,17 @@ class ScenarioRun:
         self.is_trial = search is not None
         self.name = plan.scenario if self.is_series_step else name_of_run(plan)
         self.stem = stem or self.name
+        self.step_stem = stem
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.nodes = RunNodes(clock(), NodeNames(cluster.monitor.health.tracker.chosen_names))
         self.snapshots = SnapshotLog()
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         """Runs the workload's watchers and leases."""
         self.settings = settings
+        self._write_errors = WriteErrors(report_finding)
+        self.report_write_error = self._write_errors.report
         self.writer = ResultWriter(settings, cluster.summary, self.report_write_error)
+        """Has no reference to the run, since the check for late writes keeps it."""
         self._engine = engine
         self._cluster = cluster
         self._monitor = cluster.monitor
@@ -143,8 +149,7 @@ class ScenarioRun:
         self.post_sample = threadsafe(self.record_sample)
         """Hands a second's sample to the session's loop. Called on the engine's thread; returns at once."""
         self._next_row = NextTimelineRow(cluster.monitor, clock())
-        self._write_errors: list[str] = []
-        self._report_finding = report_finding
+        self._activity = RunActivity(cluster.monitor.metrics)
         self._generator_bound_rule = GeneratorBoundDetector(plan, has_remote_workers=bool(settings.expect_workers))
         self._generator_use = GeneratorUseTotals()
         self._trend = TrendDetector()
@@ -242,6 +247,7 @@ class ScenarioRun:
         generator_limit = self._generator_bound_rule.ongoing
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, cpu_sample, generator_limit))
         self._write_timeline_row(sample, view, cpu_sample)
+        self._activity.add_second(sample.start)
 
     def unexplained_failures(self) -> list[FailedRequests]:
         """Return the requests that failed outside any fault or election, second by second, without the warm-up."""
@@ -279,12 +285,6 @@ class ScenarioRun:
             scrapes = self._next_row.take_scrapes()
             self._files.timeline.append_row(sample, view, marks, had_downtime, cpu_sample, scrapes, self.nodes.latest)
             self._files.report_write_errors()
-
-    def report_write_error(self, message: str) -> None:
-        """Report the error message of a failed file write, unless it is empty or was already reported."""
-        if message and message not in self._write_errors:
-            self._write_errors.append(message)
-            self._report_finding(unsaved_file_finding(message))
 
     # -- the run and its end
 
@@ -428,8 +428,7 @@ class ScenarioRun:
 
     def _node_metrics(self, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:
         began = outcome.first_request_at(self.plan.warmup_s)
-        ended = outcome.ended
-        found = {node: self._monitor.metrics.activity_in_run(node, began, ended) for node in self._monitor.nodes}
+        found = {node: self._activity.of_node(node, began, outcome.ended) for node in self._monitor.nodes}
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
     def save(
@@ -442,12 +441,12 @@ class ScenarioRun:
         returns them. Return what was published, with its file names. A file that can't be written is a finding."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
         for _ in range(2):  # after an error, the verdict in the other files must say that one is missing
-            errors = tuple(self._write_errors)
+            errors = tuple(self._write_errors.messages)
             own = replace(result, findings=(*result.findings, *map(unsaved_file_finding, errors)))
             whole = compare(repeated([*earlier, own]))
             self.writer.save_scenario(own if earlier else whole)
             whole = self.publish(whole)
-            if len(self._write_errors) == len(errors):
+            if len(self._write_errors.messages) == len(errors):
                 break
         if result.outcome.invalid:
             text = f"{self.plan.scenario}: the results are invalid: {result.outcome.invalid}"
@@ -455,7 +454,7 @@ class ScenarioRun:
         return whole
 
     def publish(self, result: ScenarioResult) -> ScenarioResult:
-        return self.writer.publish_scenario(result, self.stem if self.is_series_step else "")
+        return self.writer.publish_scenario(result, self.step_stem)
 
 
 def name_of_run(plan: RunPlan) -> str:

@@ -2,7 +2,9 @@
 
 import asyncio
 import csv
+import gc
 import json
+import weakref
 
 import pytest
 
@@ -17,6 +19,7 @@ from confman_tui.session.events import (
     VerificationEnded,
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
+from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.simulation.session import open_session
@@ -78,6 +81,22 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
     assert kept.verification.late == 1
     assert session.result.verdict.exit_code == EXIT_DATA_LOSS
     assert len(recorded.of(LateWritesFound)) == 1, "reported once"
+
+
+async def test_a_run_with_a_refused_write_does_not_stay_in_memory(monkeypatch):
+    add_run, runs = LateWriteCheck.add_run, []
+
+    async def add_and_follow(check, run, *others):
+        runs.append(weakref.ref(run))
+        await add_run(check, run, *others)
+
+    monkeypatch.setattr(LateWriteCheck, "add_run", add_and_follow)
+    rule = Refuses(hide=False)
+    async with Whole(rule) as cluster, open_session("--duration 400ms --repeat 3", cluster) as (session, _):
+        await run_scenarios_in_turn(session, ["write-1u"])
+        gc.collect()
+        assert len(rule.refused) == 1
+        assert runs[0]() is None
 
 
 async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_end_now(tmp_path):
