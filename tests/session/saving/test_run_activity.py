@@ -54,9 +54,9 @@ async def test_the_result_has_the_scrapes_that_the_monitor_no_longer_keeps(monke
         return f"# TYPE {name} counter\n{name} {next(campaigns)}\n".encode()
 
     monkeypatch.setattr(_NodeScraper, "_fetch_metrics", rising_metrics)
-    monkeypatch.setattr(history, "MAX_SPANS_PER_NODE", 6)
+    monkeypatch.setattr(history, "MAX_SPANS_PER_NODE", 3)
     monkeypatch.setattr(run_activity, "EVENT_COUNTS_WINDOW_S", 1.0)
     async with SimulatedCluster() as cluster:
-        result = (await run_command("--scenario write-1u --duration 12 --check-reads off", cluster)).result
+        result = (await run_command("--scenario write-1u --duration 20 --check-reads off", cluster)).result
     starts = [node.activity.since for node in result.node_metrics]
     assert starts == pytest.approx([result.outcome.started] * 3, abs=1.0)
