@@ -7,6 +7,7 @@ import random
 import typing
 from collections.abc import Callable, Mapping
 from enum import Enum
+from functools import cache
 from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any
@@ -14,18 +15,16 @@ from typing import Any
 from confman_tui.cluster.health.findings.of_members import MemberDown
 from confman_tui.cluster.health.model import HealthFinding
 
+_type_hints = cache(typing.get_type_hints)
+
 
 class AnyValue:
     """Makes values, the same ones for the same seed."""
 
     def __init__(self, seed: int) -> None:
-        self._random = random.Random(seed)
+        draw = self._random = random.Random(seed)
         self._enclosing: list[type] = []
-
-    def of(self, kind: Any) -> Any:
-        """A value of this type; of ``X | None`` seldom None."""
-        draw = self._random
-        plain: dict[Any, Callable[[], Any]] = {
+        self._plain: dict[Any, Callable[[], Any]] = {
             bool: lambda: draw.random() < 0.5,
             int: lambda: draw.randrange(0, 10**12),
             float: lambda: draw.choice([0.0, 1e-9, -3.25, 1_795_449_600.123456]) + draw.random(),
@@ -34,8 +33,12 @@ class AnyValue:
             HealthFinding: lambda: MemberDown(members=(self.of(str),), error=self.of(str), timed_out=self.of(bool)),
             object: lambda: "anything",
         }
-        if kind in plain:
-            return plain[kind]()
+
+    def of(self, kind: Any) -> Any:
+        """A value of this type; of ``X | None`` seldom None."""
+        draw = self._random
+        if kind in self._plain:
+            return self._plain[kind]()
         origin, args = typing.get_origin(kind), typing.get_args(kind)
         if origin in (typing.Union, UnionType):
             some = [arg for arg in args if arg is not NoneType]
@@ -56,14 +59,14 @@ class AnyValue:
             # loading fills in a reason's empty short form
             return self._random.choice([member for member in kind if member.value != ""])
         if issubclass(kind, tuple):
-            return kind(*map(self.of, typing.get_type_hints(kind).values()))
+            return kind(*map(self.of, _type_hints(kind).values()))
         if dataclasses.is_dataclass(kind):
             return self._instance_of(kind)
         raise NotImplementedError(f"values of {kind} are not made here")
 
     def _instance_of(self, kind: type) -> Any:
         """A class that has parts of its own kind gets one level of them."""
-        hints = typing.get_type_hints(kind)
+        hints = _type_hints(kind)
         names = [field.name for field in dataclasses.fields(kind) if field.init]
         if kind in self._enclosing:
             names = [name for name in names if kind not in typing.get_args(hints[name])]
