@@ -7,6 +7,7 @@ import json
 import os
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from itertools import islice
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -30,6 +31,7 @@ INVALID_DOCUMENT_ERRORS = (
     OverflowError,
     RecursionError,
 )
+_TOKENS_PER_WRITE = 4096
 _MAX_FILE_BYTES = 32 * 1024 * 1024
 _MAX_PLAUSIBLE_NUMBER = 1e15
 _SHORT_REASONS_BY_OLD_TEXT = {
@@ -44,8 +46,13 @@ _T = TypeVar("_T")
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:
+    """Write in portions, since all tokens of a document at once take six times the memory of its text. No portion ends
+    within a string, so secrets are still found."""
+    tokens = json.JSONEncoder(indent=2, ensure_ascii=False, allow_nan=False).iterencode(document)
     with replacing(path) as stream:
-        stream.write(json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n")
+        while portion := "".join(islice(tokens, _TOKENS_PER_WRITE)):
+            stream.write(portion)
+        stream.write("\n")
     return path
 
 
