@@ -12,6 +12,7 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.consul
 
 
+@pytest.mark.slow
 def test_the_server_decides_on_large_values(tmp_path):
     with consul_cluster(1) as cluster:
 

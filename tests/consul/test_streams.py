@@ -42,6 +42,7 @@ def test_only_our_sessions_are_removed(consul, tmp_path, ending):
     consul.http.put(f"{consul.urls[0]}/v1/session/destroy/{foreign}")
 
 
+@pytest.mark.slow
 def test_sessions_of_a_deregistered_node_are_no_violation(tmp_path):
     """On its own cluster, because the node takes no sessions until it has registered again."""
     flags = [*workload(tmp_path), "--duration", "3"]

@@ -112,6 +112,7 @@ def test_faults_that_could_hit_the_wrong_node_or_the_quorum_are_refused_before_a
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs several loopback addresses")
 @pytest.mark.timeout(240)
+@pytest.mark.slow
 def test_the_ssh_recipe_against_a_real_sshd(tmp_path):
     use_recipe(tmp_path, "systemctl")
     with (

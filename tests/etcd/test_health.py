@@ -80,6 +80,7 @@ def test_a_member_that_is_down_is_a_warning_of_a_watch_and_fails_status(cluster,
     assert (code, status["health"], status["findings"][0]["kind"]) == (14, "unavailable", "no_quorum")
 
 
+@pytest.mark.slow
 def test_nospace_fails_a_watch_even_after_it_was_disarmed(cluster, tmp_path):
     first = cluster.urls[0]
     with watching(cluster, tmp_path, "--listen", "127.0.0.1:0") as watch:

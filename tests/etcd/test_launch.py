@@ -52,6 +52,7 @@ def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
 
 
 @pytest.mark.parametrize(("consistency", "is_strict"), [("linearizable", True), ("serializable", False)])
+@pytest.mark.slow
 def test_a_trial_is_strict_about_the_reads_that_are_promised(tmp_path, consistency, is_strict):
     if shutil.which("etcd") is None:
         missing("no etcd on the PATH")

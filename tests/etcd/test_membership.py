@@ -103,6 +103,7 @@ def test_a_learner_gets_no_load(tmp_path):
     assert "is a learner" in alone.stderr
 
 
+@pytest.mark.slow
 def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
     with etcd_members(3, steady=True) as cluster:
         old = cluster.followers()[0]

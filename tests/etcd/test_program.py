@@ -53,6 +53,7 @@ def test_the_five_scenarios_fail_and_lose_nothing(tmp_path):
             assert (judged["lost"], judged["phantom"], judged["stale"]) == (0, 0, 0)
 
 
+@pytest.mark.slow
 def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tmp_path):
     def comparison(home, consistency):
         (tmp_path / home).mkdir()

@@ -38,6 +38,7 @@ def test_the_features_are_hidden(tmp_path):
     assert output.endswith(b"on_macos False\n")
 
 
+@pytest.mark.slow
 def test_a_suite_a_kill_a_restart_the_election_and_a_comparison(tmp_path):
     def press(keys, then):
         program.written.clear()

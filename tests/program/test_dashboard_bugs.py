@@ -102,7 +102,9 @@ def test_a_bug_in_the_dashboard_leaves_no_key(tmp_path):
     assert "no node is down" not in printed_by(program)
 
 
-@pytest.mark.parametrize("key", [BREAK_A_DIALOG, BREAK_THE_DASHBOARD], ids=["dialog", "dashboard"])
+@pytest.mark.parametrize(
+    "key", [pytest.param(BREAK_A_DIALOG, marks=pytest.mark.slow), BREAK_THE_DASHBOARD], ids=["dialog", "dashboard"]
+)
 @pytest.mark.parametrize(
     ("arguments", "title", "summary"),
     [

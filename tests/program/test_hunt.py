@@ -15,6 +15,7 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.heavy
 
 
+@pytest.mark.slow
 def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp_path, monkeypatch):
     write_manual_files(tmp_path)
     monkeypatch.chdir(tmp_path)
@@ -43,8 +44,8 @@ def start_hunt(program, pattern=""):
     [
         (lambda program: program.press("q"), (0, 11)),  # by whether the first trial has ended
         (lambda program: program.press("\x03"), (130,)),
-        (lambda program: program.press("\x03\x03"), (130,)),
-        (lambda program: program.process.send_signal(signal.SIGTERM), (130,)),
+        pytest.param(lambda program: program.press("\x03\x03"), (130,), marks=pytest.mark.slow),
+        pytest.param(lambda program: program.process.send_signal(signal.SIGTERM), (130,), marks=pytest.mark.slow),
         (lambda program: program.hang_up(), (130,)),
     ],
     ids=["q", "interrupt", "two interrupts", "signal", "closed terminal"],
@@ -64,6 +65,7 @@ def test_quitting_a_hunt_does_not_return_to_the_dashboard_and_leaves_nothing(tmp
         program.end()
 
 
+@pytest.mark.slow
 def test_a_violation_is_shown_on_return_and_outranks_a_later_signal(tmp_path, tmp_path_factory):
     store = tmp_path_factory.mktemp("store")
     write_manual_files(store)

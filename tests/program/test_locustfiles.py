@@ -218,10 +218,10 @@ def test_no_event_or_message_comes_before_init(node, tmp_path):
     [
         ("spawning_complete", "reset_all()", "1", "warning"),
         ("worker_report", "clear_all()", "2", "warning"),
-        ("spawning_complete", "total.reset()", "1", "warning"),
-        ("test_stop", "clear_all()", "1", "warning"),
+        pytest.param("spawning_complete", "total.reset()", "1", "warning", marks=pytest.mark.slow),
+        pytest.param("test_stop", "clear_all()", "1", "warning", marks=pytest.mark.slow),
         ("test_start", "reset_all()", "2", "passed"),
-        ("test_start", "clear_all()", "1", "passed"),
+        pytest.param("test_start", "clear_all()", "1", "passed", marks=pytest.mark.slow),
     ],
 )
 def test_a_reset_of_the_statistics_is_a_warning_once_users_run(node, tmp_path, event, reset, workers, status):

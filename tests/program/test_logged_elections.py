@@ -15,8 +15,8 @@ from tests.support.program import run
     [
         pytest.param("", "--demo", marks=pytest.mark.heavy, id="demo"),
         pytest.param("etcd", "--launch store.toml", marks=pytest.mark.etcd, id="plug-in on etcd"),
-        pytest.param("consul", "--launch consul.toml", marks=pytest.mark.consul, id="consul"),
-        pytest.param("vault", "--launch vault.toml", marks=pytest.mark.vault, id="vault"),
+        pytest.param("consul", "--launch consul.toml", marks=[pytest.mark.consul, pytest.mark.slow], id="consul"),
+        pytest.param("vault", "--launch vault.toml", marks=[pytest.mark.vault, pytest.mark.slow], id="vault"),
     ],
 )
 def test_the_winners_campaign_and_win_come_from_its_log(tmp_path, program, cluster):

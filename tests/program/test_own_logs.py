@@ -85,8 +85,8 @@ def winners_steps(watch):
     "own_cluster",
     [
         pytest.param(own_etcd, marks=pytest.mark.etcd, id="etcd"),
-        pytest.param(own_consul, marks=pytest.mark.consul, id="consul"),
-        pytest.param(own_vault, marks=pytest.mark.vault, id="vault"),
+        pytest.param(own_consul, marks=[pytest.mark.consul, pytest.mark.slow], id="consul"),
+        pytest.param(own_vault, marks=[pytest.mark.vault, pytest.mark.slow], id="vault"),
     ],
 )
 def test_an_election_has_its_logged_steps_by_files_and_through_ssh_with_a_wrong_clock(tmp_path, own_cluster):

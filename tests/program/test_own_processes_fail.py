@@ -69,7 +69,7 @@ if {word!r} in sys.orig_argv:
 
 
 def on_etcd(*values):
-    return pytest.param(*values, marks=pytest.mark.etcd)
+    return pytest.param(*values, marks=[pytest.mark.etcd, pytest.mark.slow])
 
 
 @contextmanager
@@ -122,7 +122,7 @@ def assert_ends_with_traceback(program):
         on_etcd(STREAMS, 11, "the watches were not observed"),
         on_etcd(RELAY, 11, "our relay between them has ended"),
         (WORKER, 7, "invalid"),
-        (LOCUSTFILE_WORKER, 7, "invalid"),
+        pytest.param(LOCUSTFILE_WORKER, 7, "invalid", marks=pytest.mark.slow),
     ],
 )
 def test_a_killed_child_is_in_the_verdict(tmp_path, module, exit_code, reason):
@@ -143,7 +143,7 @@ def test_a_killed_child_is_in_the_verdict(tmp_path, module, exit_code, reason):
         on_etcd(STREAMS, 0, "the watches were not observed"),
         on_etcd(RELAY, 0, "our relay between the nodes was suspended"),
         (WORKER, 7, "invalid"),
-        (LOCUSTFILE_WORKER, 0, "the load's requests were not observed"),
+        pytest.param(LOCUSTFILE_WORKER, 0, "the load's requests were not observed", marks=pytest.mark.slow),
     ],
 )
 def test_a_stopped_child_is_in_the_verdict_and_is_no_downtime(tmp_path, module, exit_code, reason):
@@ -167,7 +167,7 @@ def test_a_stopped_child_is_in_the_verdict_and_is_no_downtime(tmp_path, module, 
         on_etcd(STREAMS, ":_StreamRunner._report"),
         on_etcd(RELAY, "launch.links.relayed_connection:_Side.forward"),
         (WORKER, "load.workers.worker_run:WorkerRun._flush_writes"),
-        (LOCUSTFILE_WORKER, "load.locustfiles.reporter:Reporter.tick"),
+        pytest.param(LOCUSTFILE_WORKER, "load.locustfiles.reporter:Reporter.tick", marks=pytest.mark.slow),
     ],
 )
 def test_a_bug_in_a_child_ends_the_run(tmp_path, module, place):

@@ -54,7 +54,10 @@ def random_server(kind, chance, *, rate, warmup_s, duration_s):
             return lambda at_s, number: -0.001 if chance.random() < 0.2 else usual_s, False
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.heavy) for seed in (1, 2, 3))])
+@pytest.mark.parametrize(
+    "seed",
+    [0, pytest.param(1, marks=pytest.mark.heavy), *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))],
+)
 @pytest.mark.parametrize("loop", ["open", "closed"])
 @pytest.mark.parametrize("server", SERVERS)
 async def test_a_random_load_on_a_random_server_has_the_figures_of_the_servers_log(server, loop, seed):

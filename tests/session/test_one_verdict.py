@@ -107,10 +107,6 @@ EXCUSED = {("a search", code) for code in (0, 1, 6, 9)} | {("a drill", 1)}
 """What `results.reasons.excuses` takes out of a parent's verdict."""
 
 
-def in_the_suite_if(is_typical, *values):
-    return pytest.param(*values, marks=() if is_typical else pytest.mark.heavy)
-
-
 def opening_verdicts(reports):
     """Return the verdict with which each report begins, and whether JUnit has a failed case."""
     junit = ElementTree.fromstring(reports[JUNIT])
@@ -166,7 +162,7 @@ async def run_and_compare_views(parent):
 @pytest.mark.parametrize(
     ("parent", "position", "found"),
     [
-        in_the_suite_if(position == 0 and found == "a lost write", parent, position, found)
+        pytest.param(parent, position, found, marks=pytest.mark.slow if position and found != "a lost write" else ())
         for parent, (_, run_count) in PARENTS.items()
         for position in range(run_count)
         for found in IN_A_RUN
@@ -187,14 +183,8 @@ async def test_a_finding_of_a_run(parent, position, found, monkeypatch):
 
 @pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
-@pytest.mark.parametrize(
-    ("parent", "found"),
-    [
-        in_the_suite_if((parent, found) == ("repeats", "keys left behind"), parent, found)
-        for parent in PARENTS
-        for found in OF_THE_COMMAND
-    ],
-)
+@pytest.mark.parametrize("found", OF_THE_COMMAND)
+@pytest.mark.parametrize("parent", PARENTS)
 async def test_a_finding_of_the_command(parent, found, monkeypatch):
     finding, close = OF_THE_COMMAND[found], Session.close
 

@@ -64,7 +64,11 @@ class Planter:
 @pytest.mark.parametrize(
     ("line", "known_task"),
     [
-        ("--scenario write-1u --duration 4 --faults 'pause leader @1s for 2s' --as-trial", "ProgressMonitor._follow"),
+        pytest.param(
+            "--scenario write-1u --duration 4 --faults 'pause leader @1s for 2s' --as-trial",
+            "ProgressMonitor._follow",
+            marks=pytest.mark.slow,
+        ),
         ("drill --rounds 1", "RegisterWorkload._read_loop"),
         ("watch --for 6s", "UnlistedMembers.check_forever"),
         ("status", "Monitor._drain_forever"),

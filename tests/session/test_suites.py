@@ -140,7 +140,7 @@ async def test_the_first_suite_has_nothing_to_compare_with(store):
         compare_with_previous_suite(store, latest_suite(store).id)
 
 
-@pytest.mark.parametrize("repeat", [1, pytest.param(3, marks=pytest.mark.heavy)])
+@pytest.mark.parametrize("repeat", [1, pytest.param(3, marks=pytest.mark.slow)])
 async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no_verdict(store, repeat):
     flags = f"--duration 2 --repeat {repeat}"
     async with SimulatedCluster() as cluster:

@@ -180,6 +180,7 @@ class WithTwoBugs(Forgetful):
             self.later(0.7, lambda: self.crash(node, "log entry out of range"))
 
 
+@pytest.mark.slow
 async def test_keep_going_reports_each_kind_once_and_shrinks_the_worst_first():
     async with WithTwoBugs() as cluster:
         result = await simulated_runner(f"{SHORT},paused-leader --keep-going --shrink-for 10m", cluster).run()

@@ -89,7 +89,10 @@ class StopsWritesOnReturn(SimulatedHost):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("second_outage_s", "downtime_s", "code"), [(4.0, 4.0, 4), (45.0, 45.0, 4), (0.5, 1.0, 0)])
+@pytest.mark.parametrize(
+    ("second_outage_s", "downtime_s", "code"),
+    [(4.0, 4.0, 4), pytest.param(45.0, 45.0, 4, marks=pytest.mark.slow), (0.5, 1.0, 0)],
+)
 async def test_an_outage_after_the_election_counts_against_the_limit(second_outage_s, downtime_s, code, tmp_path):
     host = StopsWritesOnReturn(second_outage_s)
     host.clock = host._next_write = 40_000_000.0  # saved times are from 1971 on

@@ -198,6 +198,7 @@ async def test_a_search_backs_off_when_it_causes_an_election():
     assert max(trial["rate"] for trial in later) <= 80
 
 
+@pytest.mark.slow
 async def test_searches_are_compared_by_their_capacity_unless_the_lower_one_is_only_a_bound(capsys):
     for label, limit, max_rate in (("old", 100, 40), ("capped", 100, 20), ("new", 15, 40)):
         line = f"capacity {PUTS} --step 1 --max-rate {max_rate} --repeat 2 --threshold write.p(99)<1s --label {label}"
