@@ -11,7 +11,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.output_queue import OutputQueue
 from confman_tui.session.event_printer import Printer
-from confman_tui.session.events import Event
+from confman_tui.session.events import Event, NoticeGiven
 from confman_tui.session.watch.watch_lines import json_lines_of
 
 _CHECK_OUTPUT_EVERY_S = 0.1
@@ -23,10 +23,14 @@ class JsonLinesPrinter(Printer):
     def __init__(self) -> None:
         super().__init__(sys.stderr)
         self._lines = OutputQueue(sys.stdout)
+        self._has_ended = False
 
     def __call__(self, event: Event) -> None:
-        for line in json_lines_of(event, now()):
-            self._lines.offer(json.dumps(line) + "\n")
+        if not self._has_ended:
+            for line in json_lines_of(event, now()):
+                self._lines.offer(json.dumps(line) + "\n")
+        elif isinstance(event, NoticeGiven):
+            self.print_line(f"confman-tui: {event.text}")
 
     async def wait_until_closed(self) -> None:
         """Wait until the output can't be written any more."""
@@ -34,7 +38,9 @@ class JsonLinesPrinter(Printer):
             await asyncio.sleep(_CHECK_OUTPUT_EVERY_S)
 
     def print_summary(self, line: dict[str, Any]) -> None:
-        """Print the line that is never dropped."""
+        """Print the last line, which is never dropped. The polls go on until the session is closed, so later events
+        are left out, and notices go to standard error."""
+        self._has_ended = True
         self._lines.put(json.dumps(line) + "\n")
 
     def wait_until_printed(self) -> None:
