@@ -184,7 +184,6 @@ async def test_a_tampered_stream_is_caught(etcd, tampering):
     assert finding.status == ("warning" if tampering == "compacted" else "failed")
 
 
-@pytest.mark.slow
 def test_watchers_that_would_use_up_the_gateways_streams_are_refused(tmp_path, monkeypatch):
     monkeypatch.setenv("ETCD_MAX_CONCURRENT_STREAMS", "8")
     flags = ["--headless", "--scenario", "watch-10u", "--duration", "1", "--protocol", "http", "--poll-timeout", "2s"]
