@@ -22,6 +22,7 @@ from hypothesis.internal.conjecture import providers
 from confman_tui.core import secret
 from confman_tui.core.supervision import take_unexpected
 from tests.support.ready_cluster import ready_cluster
+from tests.support.server_ports import release_ports
 from tests.support.simulation.loop import SimulatedLoop
 
 PROGRAMS = Path(__file__).parent / "program"
@@ -117,6 +118,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         ordered.extend(chain.from_iterable([*programs[placed:due], tests]))
         placed = due
     items[:] = ordered if others else items
+
+
+@pytest.fixture(scope="module", autouse=True)
+def ports_are_released():
+    yield
+    release_ports()
 
 
 @pytest.fixture(autouse=True)

@@ -84,6 +84,9 @@ class LaunchedCluster(RelayedCluster):
 
     # -- starting
 
+    def _peer_ports(self) -> Sequence[int]:
+        return self._node_ports.peer_ports
+
     def _before_first_start(self, folder: DataFolder) -> None:
         self._ready_by = time.monotonic() + self.spec.start_timeout_s
         nodes = list(self._nodes.values())

@@ -20,6 +20,11 @@ class NodePorts:
         free = iter(free_ports(len(client_ports) * len(names), besides=client_ports))
         self._by_node = [{"port": port, **{name: next(free) for name in names}} for port in client_ports]
 
+    @property
+    def peer_ports(self) -> list[int]:
+        """All ports of the nodes and the relay but the client ports."""
+        return [port for ports in self._by_node for name, port in ports.items() if name != "port"]
+
     def named(self, index: int) -> list[int]:
         """Return a node's ports for `LaunchSpec.ports`."""
         return [self._by_node[index][name] for name in self._own_names[1:]]

@@ -102,6 +102,10 @@ class NodeProcesses:
         """Start the node's process with its output on ``log_fd``; ``first`` is False for a restart. Raises OSError."""
         raise NotImplementedError
 
+    def _peer_ports(self) -> Sequence[int]:
+        """Return the ports that the cluster uses beside its client ports."""
+        return ()
+
     def _before_first_start(self, folder: DataFolder) -> None:
         """Start what the nodes need. Raises UsageError."""
 
@@ -143,6 +147,8 @@ class NodeProcesses:
             with contextlib.ExitStack() as reservations:
                 for port in self._ports:
                     reservations.enter_context(ports_of.reserve(port))
+                for port in self._peer_ports():
+                    reservations.enter_context(ports_of.reserve_peer_port(port))
                 if self._data_dir is None:
                     self._folder = DataFolder.temporary(count, name)
                 else:

@@ -1,4 +1,10 @@
-"""Chooses the demo nodes' HTTP ports: the defaults, the user's choice, or free ports."""
+"""Chooses the ports of a local cluster, and reserves them against other clusters.
+
+A node does not listen while it starts or is killed, so another cluster could take its port then. To reserve a port, we
+bind a UDP port that stands for it, which the system frees with our process. For a client port, that is the UDP port of
+the same number. A node may need that one itself for its other ports, as Consul's gossip does, so for those it is the
+UDP port `_STAND_IN_OFFSET` away.
+"""
 
 from __future__ import annotations
 
@@ -16,6 +22,8 @@ from confman_tui.core.errors import UsageError
 HOST = "127.0.0.1"
 FIRST_PORT = 6100
 PORT_STEP = 100
+_STAND_IN_OFFSET = 2**15
+_MAX_CANDIDATES = 1000
 
 
 def choose_ports(nodes: int, ports: Sequence[int] | Literal["auto"] | None) -> tuple[int, ...]:
@@ -47,15 +55,19 @@ def free_ports(count: int, besides: Sequence[int] = ()) -> tuple[int, ...]:
     low = 32768
     with contextlib.suppress(OSError, ValueError):
         low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-    candidates = list(range(10_000, low)) if low > 11_000 else list(range(20_000, 32_000))
-    random.shuffle(candidates)
+    allowed = range(10_000, low) if low > 11_000 else range(20_000, 32_000)
+    # Not the module's generator: programs that seed it alike would all choose the same ports.
+    candidates = random.Random().sample(allowed, _MAX_CANDIDATES)
     found: list[int] = []
     for port in candidates:
         if len(found) == count:
             return tuple(sorted(found))
+        if port in besides:
+            continue
         with contextlib.suppress(UsageError):
+            reserve_peer_port(port).close()
             check_free(port)
-            found += [] if port in besides else [port]
+            found.append(port)
     raise UsageError(f"The demo cluster finds no {count} free ports on {HOST}; name them with --demo-ports.")
 
 
@@ -64,8 +76,7 @@ def check_free(port: int) -> None:
 
 
 def reserve(port: int) -> socket.socket:
-    """Reserve a free port against other demo clusters until the returned socket is closed; raises UsageError. A node
-    does not listen while it starts or is killed, so the UDP port of the same number stands for it."""
+    """Reserve a free client port until the returned socket is closed. Raises UsageError."""
     reservation = socket.socket(type=socket.SOCK_DGRAM)
     try:
         reservation.bind((HOST, port))
@@ -78,6 +89,20 @@ def reserve(port: int) -> socket.socket:
     except OSError as error:
         reservation.close()
         raise port_taken_error(port, error.strerror) from None
+    return reservation
+
+
+def reserve_peer_port(port: int) -> socket.socket:
+    """Keep `free_ports` from choosing a port until the returned socket is closed, and leave the port itself free for
+    both TCP and UDP. Raises UsageError."""
+    reservation = socket.socket(type=socket.SOCK_DGRAM)
+    try:
+        reservation.bind((HOST, (port + _STAND_IN_OFFSET) % 2**16))
+    except OSError as error:
+        reservation.close()
+        raise UsageError(
+            f"Port {port} on {HOST} was chosen for a node but can't be reserved ({error.strerror}); start again."
+        ) from None
     return reservation
 
 
