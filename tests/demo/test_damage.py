@@ -3,6 +3,7 @@ by somebody who would have the node run something."""
 
 from __future__ import annotations
 
+import errno
 import logging
 import os
 import pickle
@@ -151,7 +152,7 @@ def test_where_nothing_can_be_mapped_the_mark_is_written(monkeypatch):
     """As on some network file systems."""
 
     def refuse(*_):
-        raise OSError(19, "No such device")
+        raise OSError(errno.ENODEV, "No such device")
 
     monkeypatch.setattr("confman_tui.demo.storage.journal_file.mmap.mmap", refuse)
     with folder_with(log_of([5, 6, 7])) as folder:

@@ -1,6 +1,7 @@
 """Each way in which a request can fail, from a real server's behaviour to its row in the files."""
 
 import csv
+import errno
 import socket
 import ssl
 
@@ -13,6 +14,7 @@ from confman_tui.settings.scenarios import Target
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import Meaning, ResponseOutcome
 from tests.support.load_runs import Book, plan, replace, run, run_until_written
+from tests.support.odd_servers import free_port
 
 UNKNOWN, REFUSED = WriteOutcome.UNKNOWN, WriteOutcome.REFUSED
 
@@ -58,12 +60,10 @@ def test_a_read_that_fails_is_counted_as_a_read(engine, server):
 
 
 def test_refused_connections_do_not_spin(engine):
-    with socket.socket() as closed:
-        closed.bind(("127.0.0.1", 0))
-        url = f"http://127.0.0.1:{closed.getsockname()[1]}"
-        engine.set_targets(url, (url,))
-        book = Book()
-        outcome = run(engine, plan(users=10, seconds=1.0), history=book)
+    url = f"http://127.0.0.1:{free_port()}"
+    engine.set_targets(url, (url,))
+    book = Book()
+    outcome = run(engine, plan(users=10, seconds=1.0), history=book)
     assert outcome.failures_by_cause == {Cause.REFUSED: outcome.requests}
     assert book.outcomes() == {REFUSED}
     # every user tries again, after 100 to 250 ms
@@ -114,18 +114,18 @@ def test_a_server_that_makes_up_texts_fills_neither_memory_nor_files(engine, ser
     ("error", "cause"),
     [
         (TimeoutError("timed out"), Cause.TIMEOUT),
-        (BrokenPipeError(32, "Broken pipe"), Cause.RESET),
-        (ConnectionResetError(104, "reset by peer"), Cause.RESET),
-        (ConnectionRefusedError(111, "refused"), Cause.REFUSED),
-        (socket.gaierror(-2, "unknown"), Cause.OTHER),
-        (OSError(24, "Too many open files"), Cause.OUT_OF_FILES),
-        (OSError(23, "Too many open files in system"), Cause.OUT_OF_FILES),
-        (OSError(99, "Cannot assign requested address"), Cause.THIS_MACHINE),
-        (OSError(101, "Network is unreachable"), Cause.THIS_MACHINE),
-        (OSError(105, "No buffer space available"), Cause.THIS_MACHINE),
+        (BrokenPipeError(errno.EPIPE, "Broken pipe"), Cause.RESET),
+        (ConnectionResetError(errno.ECONNRESET, "reset by peer"), Cause.RESET),
+        (ConnectionRefusedError(errno.ECONNREFUSED, "refused"), Cause.REFUSED),
+        (socket.gaierror(socket.EAI_NONAME, "unknown"), Cause.OTHER),
+        (OSError(errno.EMFILE, "Too many open files"), Cause.OUT_OF_FILES),
+        (OSError(errno.ENFILE, "Too many open files in system"), Cause.OUT_OF_FILES),
+        (OSError(errno.EADDRNOTAVAIL, "Cannot assign requested address"), Cause.THIS_MACHINE),
+        (OSError(errno.ENETUNREACH, "Network is unreachable"), Cause.THIS_MACHINE),
+        (OSError(errno.ENOBUFS, "No buffer space available"), Cause.THIS_MACHINE),
         (MemoryError(), Cause.THIS_MACHINE),
         (RuntimeError("can't start new thread"), Cause.THIS_MACHINE),
-        (socket.gaierror(-3, "Temporary failure in name resolution"), Cause.THIS_MACHINE),
+        (socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution"), Cause.THIS_MACHINE),
         (ValueError("http://h/secret"), Cause.OTHER),
         (ssl.SSLCertVerificationError(1, "certificate verify failed: http://h/secret"), Cause.OTHER),
         (ssl.SSLEOFError(8, "EOF occurred in violation of protocol"), Cause.RESET),

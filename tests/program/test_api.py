@@ -3,7 +3,6 @@
 import asyncio
 import re
 import signal
-import socket
 import subprocess
 import sys
 import threading
@@ -16,6 +15,7 @@ import psutil
 import pytest
 
 from confman_tui import api
+from tests.support.odd_servers import free_port
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -90,10 +90,8 @@ def test_a_bad_argument_raises_and_the_cluster_stays_usable(cluster, flags, caus
 
 def test_an_unreachable_cluster_raises_and_leaves_no_process():
     before = psutil.Process().children()
-    with socket.socket() as bound:
-        bound.bind(("127.0.0.1", 0))
-        with pytest.raises(api.ClusterError):
-            api.connect(nodes=[f"127.0.0.1:{bound.getsockname()[1]}"])
+    with pytest.raises(api.ClusterError):
+        api.connect(nodes=[f"127.0.0.1:{free_port()}"])
     assert psutil.Process().children() == before
 
 

@@ -1,10 +1,9 @@
 """The whole program starts with a wrong address, which the user corrects."""
 
-import socket
-
 import pytest
 
 from tests.support.confman_server import Server
+from tests.support.odd_servers import free_port
 from tests.support.terminal import LEFT_ALTERNATE_SCREEN, TerminalProgram
 
 pytestmark = pytest.mark.heavy
@@ -12,9 +11,8 @@ pytestmark = pytest.mark.heavy
 
 @pytest.mark.parametrize("command", [["--duration", "1"], ["watch"]])
 def test_nothing_of_the_wrong_address_stays(tmp_path, command):
-    with Server() as server, socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))
-        wrong = f"127.0.0.1:{unused.getsockname()[1]}"
+    with Server() as server:
+        wrong = f"127.0.0.1:{free_port()}"
         screen = TerminalProgram([*command, "--nodes", wrong], tmp_path)
         try:
             screen.wait_shows(wrong)

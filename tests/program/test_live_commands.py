@@ -1,11 +1,11 @@
 """On a terminal, ``drill`` and ``capacity`` show the dashboard's views, and print their result when they end."""
 
 import json
-import socket
 
 import pytest
 
 from confman_tui.core import errors
+from tests.support.odd_servers import free_port
 from tests.support.ready_cluster import ready_cluster
 from tests.support.terminal import LEFT_ALTERNATE_SCREEN, TerminalProgram
 from tests.support.waiting import wait_for
@@ -65,9 +65,7 @@ def test_a_capacity_search_lists_its_trials_and_a_signal_stops_it(start):
 
 @pytest.mark.parametrize("command", ["drill", "capacity"])
 def test_headless_opens_no_dashboard_on_a_terminal(start, command):
-    with socket.socket() as closed:
-        closed.bind(("127.0.0.1", 0))
-        address, faults = f"127.0.0.1:{closed.getsockname()[1]}", ["--allow-faults"] * (command == "drill")
-        screen = start(command, "--headless", "--nodes", address, "--wait", "0.1", *faults)
-        assert screen.wait_end() == errors.EXIT_NO_CLUSTER
+    faults = ["--allow-faults"] if command == "drill" else []
+    screen = start(command, "--headless", "--nodes", f"127.0.0.1:{free_port()}", "--wait", "0.1", *faults)
+    assert screen.wait_end() == errors.EXIT_NO_CLUSTER
     assert LEFT_ALTERNATE_SCREEN not in screen.written

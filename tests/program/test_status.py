@@ -1,8 +1,5 @@
 """`status` on the demo cluster."""
 
-import socket
-from contextlib import ExitStack
-
 import pytest
 
 from tests.support.health import status_of
@@ -45,11 +42,7 @@ def test_ignored_variables_are_mentioned_when_nothing_responds(tmp_path, command
 
 
 def test_endpoints_that_fail_alike_share_one_cause(tmp_path):
-    with ExitStack() as stack:
-        closed = [stack.enter_context(socket.socket()) for _ in range(3)]
-        for one in closed:
-            one.bind(("127.0.0.1", 0))
-        ports = [one.getsockname()[1] for one in closed]
-        done = run(["status", *(f"127.0.0.1:{port}" for port in ports)], tmp_path)
+    ports = [free_port() for _ in range(3)]
+    done = run(["status", *(f"127.0.0.1:{port}" for port in ports)], tmp_path)
     assert (done.returncode, done.stderr.count("connection refused")) == (3, 1), done.stderr
     assert all(f":{port}" in done.stderr for port in ports)

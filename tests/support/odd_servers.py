@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import socket
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 
+from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S
 
 Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
 def free_port() -> int:
-    """A port on which nobody listens."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port: int = probe.getsockname()[1]
-        return port
+    """A port that refuses connections. One that is bound without listening would not do: macOS drops the attempt."""
+    return server_port()
 
 
 def http(status: int, body: str | bytes = b"", *headers: str) -> bytes:

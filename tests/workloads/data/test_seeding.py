@@ -1,6 +1,7 @@
 """Seeding, resetting, cleaning: on a real cluster, through a real election."""
 
 import asyncio
+import errno
 import json
 import os
 import re
@@ -281,7 +282,7 @@ def test_a_failed_write_leaves_the_earlier_registry(tmp_path, monkeypatch):
     key_registry.write_registry(path, (("a", "b"),))
 
     def full(_):
-        raise OSError(28, "No space left on device")
+        raise OSError(errno.ENOSPC, "No space left on device")
 
     monkeypatch.setattr(os, "fsync", full)
     with pytest.raises(OSError, match="No space"):
