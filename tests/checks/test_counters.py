@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.checks.counters import check_counters
+from confman_tui.checks.counters import check_counters, expected_counts
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.operation import Kind, Operation
@@ -74,3 +74,20 @@ def test_too_little_evidence_never_passes():
     assert check([("a", 1, OK)], None).exit_code == 11
     assert check([("a", 1, UNKNOWN), ("a", 1, CONFLICT)], {"a": 1}).exit_code == 11
     assert check([], {}) is None
+
+
+@pytest.mark.parametrize(
+    ("swaps", "allowed"),
+    [
+        ([(1, UNKNOWN), (2, OK)], {2}),
+        ([(2, OK), (1, UNKNOWN), (3, UNKNOWN)], {2, 3}),
+        ([(1, OK), (2, UNKNOWN), (3, OK), (4, REFUSED), (4, CONFLICT)], {3}),
+        ([(2, OK), (1, OK)], {2}),
+        ([(3, UNKNOWN), (1, OK)], {1, 3}),
+        ([(1, UNKNOWN)], {0, 1}),
+    ],
+)
+def test_a_counter_may_end_above_its_acknowledged_count_but_never_below(swaps, allowed):
+    operations = (Operation(Kind.CAS, "ns", "a", value, 0.0, 0.5, "n", outcome) for value, outcome in swaps)
+    expected = expected_counts(log_of(*operations))["a"]
+    assert {count for count in range(6) if not expected.violated_by(count)} == allowed
