@@ -12,7 +12,6 @@ import socket
 import sys
 from itertools import chain, groupby
 from math import ceil
-from pathlib import Path
 
 import pysyncobj  # noqa: F401 - for what it does to the socket module, which is undone below
 import pytest
@@ -21,13 +20,15 @@ from hypothesis.internal.conjecture import providers
 
 from confman_tui.core import secret
 from confman_tui.core.supervision import take_unexpected
+from tests.support.cpu_times import recording_cpu_time
 from tests.support.ready_cluster import ready_cluster
 from tests.support.server_ports import release_ports
 from tests.support.simulation.loop import SimulatedLoop
 
-PROGRAMS = Path(__file__).parent / "program"
-PROGRAMS_WITHIN = 2 / 3
-"""Share of the other modules between which the programs' are placed."""
+WAITING_FOLDERS = ("program", "etcd", "consul", "vault")
+"""Their tests mostly wait for whole programs and real servers."""
+WAITING_WITHIN = 2 / 3
+"""Share of the other modules between which those of `WAITING_FOLDERS` are placed."""
 
 # A user's Python keeps the bytecode of what it has imported. Where a variable forbids that, as in many containers, each
 # of the thousand processes here would compile the whole program anew, which takes half as long as its start.
@@ -81,6 +82,12 @@ def pytest_configure(config: pytest.Config) -> None:
         providers._get_local_constants = lambda: providers._local_constants
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item):
+    with recording_cpu_time(item.nodeid):
+        return (yield)
+
+
 def pytest_runtest_setup(item: pytest.Item) -> None:
     if sys.platform != "linux" and item.get_closest_marker("linux"):
         pytest.skip("needs Linux")
@@ -106,16 +113,16 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Whole programs, which wait a lot, go between the tests that only compute, so that there is work for every core
-    all the time. The last third has none: at the end no process waits for a long test of another."""
+    """Modules that wait a lot go between those that only compute, so that there is work for every core all the time.
+    The last third has none: at the end no process waits for a long test of another."""
     modules = [list(tests) for _, tests in groupby(items, key=lambda item: item.path)]
-    programs = [tests for tests in modules if tests[0].path.is_relative_to(PROGRAMS)]
-    others = [tests for tests in modules if tests not in programs]
+    waiting = [tests for tests in modules if tests[0].path.parent.name in WAITING_FOLDERS]
+    others = [tests for tests in modules if tests[0].path.parent.name not in WAITING_FOLDERS]
     ordered: list[pytest.Item] = []
     placed = 0
     for number, tests in enumerate(others, 1):
-        due = ceil(len(programs) * min(1.0, number / len(others) / PROGRAMS_WITHIN))
-        ordered.extend(chain.from_iterable([*programs[placed:due], tests]))
+        due = ceil(len(waiting) * min(1.0, number / len(others) / WAITING_WITHIN))
+        ordered.extend(chain.from_iterable([*waiting[placed:due], tests]))
         placed = due
     items[:] = ordered if others else items
 

@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+import sys
 import tomllib
 from pathlib import Path
 
@@ -9,6 +10,8 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.specifiers import SpecifierSet
 from packaging.version import Version
+
+from tests.support import cpu_times
 
 TOP = Path(__file__).parent.parent
 PYPROJECT = tomllib.loads((TOP / "pyproject.toml").read_text())
@@ -60,3 +63,26 @@ def test_the_workflows_run_each_stage_once():
     workflows = "".join(path.read_text() for path in (TOP / ".github/workflows").iterdir())
     in_workflows = ", ".join(re.findall(r"stage: \[(.+)\]", workflows)).split(", ")
     assert sorted(in_workflows) == sorted(refused.stderr.partition("one of")[2].split())
+
+
+def test_the_cpu_time_of_a_test_includes_its_child_processes(tmp_path, monkeypatch):
+    monkeypatch.setenv(cpu_times.FILE_VARIABLE, str(tmp_path / "times"))
+    with cpu_times.recording_cpu_time("tests/test_a.py::test_b[c d]"):
+        subprocess.run([sys.executable, "-Sc", "import time\nwhile time.process_time() < 0.05: pass"], check=True)
+    seconds, _, test_id = (tmp_path / "times").read_text().partition(" ")
+    assert float(seconds) >= 0.04
+    assert test_id == "tests/test_a.py::test_b[c d]\n"
+
+
+def test_cpu_times_are_added_up_by_file_and_by_folder():
+    recorded = (
+        "1.0 tests/test_a.py::test_a\n2.0 tests/tui/test_b.py::test_b[x/y]\n4.0 tests/tui/charts/test_c.py::test_c\n"
+    )
+    assert [" ".join(row.split()) for row in cpu_times.summary(recorded).splitlines()] == [
+        "4 s 1 tests tests/tui/charts/test_c.py",
+        "2 s 1 tests tests/tui/test_b.py",
+        "1 s 1 tests tests/test_a.py",
+        "6 s 2 tests tests/tui/",
+        "1 s 1 tests tests/",
+        "7 s 3 tests all",
+    ]

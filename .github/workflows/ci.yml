@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [linters, suite, packages, alone, screens, heavy, servers]
+        stage: [linters, suite, packages, alone, heavy, servers]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
