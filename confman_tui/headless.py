@@ -8,8 +8,9 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from typing import Any, TypeVar
+
+import msgspec
 
 from confman_tui.checks.progress.progress_statements import ProgressAwaited
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
@@ -77,8 +78,7 @@ def _measurement_printer(settings: Settings) -> Printer:
     return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json)
 
 
-@dataclass(frozen=True, slots=True)
-class SessionTask:
+class SessionTask(msgspec.Struct, frozen=True):
     """A command that runs on a session."""
 
     work: Callable[[Session], Awaitable[object]]

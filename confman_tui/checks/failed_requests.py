@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
 from math import inf
+
+import msgspec
 
 from confman_tui.core.errors import Reason
 from confman_tui.elections.election import Election
@@ -19,14 +20,13 @@ Period = tuple[float, float]
 """(start, end) in seconds since the epoch; the end is infinite while the period lasts."""
 
 
-@dataclass(frozen=True, slots=True)
-class FailedRequests:
+class FailedRequests(msgspec.Struct, frozen=True):
     """Requests that failed, were all sent at ``since`` or later, and had all ended by ``until``."""
 
     since: float
     until: float
     count: int
-    error_texts: Mapping[str, int] = field(default_factory=dict)
+    error_texts: Mapping[str, int] = msgspec.field(default_factory=dict)
 
 
 class UnexplainedFailures(Statement, frozen=True):

@@ -11,9 +11,10 @@ claim, and no node's term has fallen.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from itertools import combinations
 from math import inf
+
+import msgspec
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, period_text
 from confman_tui.clients.node_names import full_name
@@ -33,8 +34,7 @@ class TwoLeaders(Statement, frozen=True):
     term: int
 
 
-@dataclass(slots=True)
-class _Reign:
+class _Reign(msgspec.Struct):
     """A claim, with the writes that its node acknowledged meanwhile, and the times of the first and last of them."""
 
     claim: LeaderClaim

@@ -5,8 +5,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
@@ -41,8 +42,7 @@ _EARLY_LOSS_BY_STATE: dict[int, LeaseLoss] = {
 }
 
 
-@dataclass(slots=True)
-class _Lease:
+class _Lease(msgspec.Struct):
     last_acknowledged: Operation
     """The last acknowledged grant or renewal."""
     denial: Operation | None = None

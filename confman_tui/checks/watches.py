@@ -6,7 +6,8 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+
+import msgspec
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
@@ -71,14 +72,13 @@ class WatchTimes:
             self.longest_silence = Bar(last.node, last.end, until, "no events")
 
 
-@dataclass(slots=True)
-class _WatcherPosition:
+class _WatcherPosition(msgspec.Struct):
     """One watcher's position in the sequence of revisions."""
 
     revision: int
-    gaps: list[tuple[int, Operation]] = field(default_factory=list)
+    gaps: list[tuple[int, Operation]] = msgspec.field(default_factory=list)
     """For each gap in the watcher's events: the revision before the gap, and the event after it."""
-    late: set[int] = field(default_factory=set)
+    late: set[int] = msgspec.field(default_factory=set)
     """Skipped revisions that arrived later."""
 
 

@@ -7,11 +7,12 @@ import ssl
 from collections import defaultdict
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from typing import Final, cast
 
 import httpx
+import msgspec
 
 from confman_tui.clients import bounds
 from confman_tui.clients.errors import OversizedError, UnknownSystemError
@@ -32,8 +33,7 @@ BLOCK_BYTES: Final = 16 * bounds.KB
 """The body of a stream is passed on in blocks of at least this size, even if a node sends single bytes."""
 
 
-@dataclass(frozen=True, slots=True)
-class OpenResponse:
+class OpenResponse(msgspec.Struct, frozen=True):
     """A response whose body may still be unread."""
 
     node: str

@@ -4,7 +4,8 @@ ready and reports the current leader and term. A key missing on any other node d
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+
+import msgspec
 
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import (
@@ -42,8 +43,7 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
     return "" if node.term == view.node(view.leader).term else "in another term than the leader"
 
 
-@dataclass(frozen=True, slots=True)
-class LaggingNode:
+class LaggingNode(msgspec.Struct, frozen=True):
     """A node that has not caught up, with the reason (``why``) and the time at which it fell behind (``since``)."""
 
     node: str

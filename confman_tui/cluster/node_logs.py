@@ -8,6 +8,8 @@ from dataclasses import dataclass, field, replace
 from enum import IntEnum, StrEnum
 from heapq import merge
 
+import msgspec
+
 from confman_tui.core.text.log_lines import LogLevel
 
 LOG_POLL_INTERVAL_S = 0.1
@@ -39,8 +41,7 @@ class LogState(StrEnum):
     """The log command needs a name or a position that is not known of this node, or that is not safe in a command."""
 
 
-@dataclass(frozen=True, slots=True)
-class LogSource:
+class LogSource(msgspec.Struct, frozen=True):
     node: str
     state: LogState
     paths: tuple[str, ...] = ()
@@ -51,8 +52,7 @@ class LogSource:
         return self.state in (LogState.FILE, LogState.COMMAND)
 
 
-@dataclass(frozen=True, slots=True)
-class PolledLeader:
+class PolledLeader(msgspec.Struct, frozen=True):
     """What the polls last showed, to which the logs' lines are held; None where that is not known."""
 
     node: str | None = None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import msgspec
 
 from confman_tui.cluster.states import NodeView, Poll, PollKind
 
@@ -10,8 +10,7 @@ NO_TERM = -1
 """Stands for an unknown term; it is lower than any real one."""
 
 
-@dataclass(slots=True)
-class NodeRecord:
+class NodeRecord(msgspec.Struct):
     """One node's latest poll, and the history needed to decide whether it leads."""
 
     view: NodeView

@@ -6,12 +6,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
+import msgspec
+
 _MAX_READING_GAP_S = 3.0
 """Readings come every second. A shorter gap than this is a hiccup of a busy machine."""
 
 
-@dataclass(frozen=True, slots=True)
-class NodeUsage:
+class NodeUsage(msgspec.Struct, frozen=True):
     node: str
     memory_bytes: int | None
     """The resident memory of the node's processes; None while it has none."""

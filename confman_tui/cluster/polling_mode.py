@@ -10,6 +10,8 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
+import msgspec
+
 from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, REFUSAL_STATES, ClusterView, Poll, PollKind
 from confman_tui.core.silence import (
     DEFAULT_FAST_POLL_S,
@@ -35,8 +37,7 @@ def late_write_s(p99_s: float | None) -> float:
     return LATE_FIRST_WRITE_S if p99_s is None else max(LATE_WRITE_S, LATE_WRITE_P99_FACTOR * p99_s)
 
 
-@dataclass(frozen=True, slots=True)
-class MonitoringIntervals:
+class MonitoringIntervals(msgspec.Struct, frozen=True):
     poll_s: float = DEFAULT_POLL_S
     """The interval between two polls of a node in normal mode."""
     poll_alert_s: float = DEFAULT_FAST_POLL_S

@@ -7,6 +7,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+import msgspec
+
 from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
@@ -44,8 +46,7 @@ class MemberCheck:
     """False for a follower of a store that serves only on the leader: no read was sent."""
 
 
-@dataclass(frozen=True, slots=True)
-class ListedVoters:
+class ListedVoters(msgspec.Struct, frozen=True):
     """The voters according to one node."""
 
     at: float = 0.0

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 import tomllib
-from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+
+import msgspec
 
 FOLDER = Path(__file__).parent
 INDEX, GLOSSARY = "index", "glossary"
@@ -28,8 +29,7 @@ _TERM_IN_PHRASE = (
 """How results put a term into a longer phrase."""
 
 
-@dataclass(frozen=True, slots=True)
-class Explanation:
+class Explanation(msgspec.Struct, frozen=True):
     """A line of the glossary or a pointer for an alias, and the section of the manual that says more."""
 
     terms: str

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+import msgspec
+
 from confman_tui.cluster.node_logs import LogSource
 from confman_tui.core.text.log_lines import LogLevel
 
@@ -165,8 +167,7 @@ class NewMessage:
     """When the node last logged such a message; None if it was not seen to."""
 
 
-@dataclass(frozen=True, slots=True)
-class FaultInEffect:
+class FaultInEffect(msgspec.Struct, frozen=True):
     """An injected fault that has not been undone. See `Fault` for the fields."""
 
     kind: str
@@ -176,16 +177,14 @@ class FaultInEffect:
     peer: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class AgainstUsual:
+class AgainstUsual(msgspec.Struct, frozen=True):
     """A value as the leader was lost, and its median in the time before that; None if that is unknown."""
 
     value: float
     usual: float | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class OldLeaderActivity:
+class OldLeaderActivity(msgspec.Struct, frozen=True):
     """What the old leader was doing as it was lost. A field is None if it was not observed."""
 
     cpu_cores: AgainstUsual | None = None

@@ -10,9 +10,10 @@ import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from dataclasses import dataclass
 from math import inf
 from time import monotonic, sleep
+
+import msgspec
 
 from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, STDOUT
@@ -34,8 +35,7 @@ SHUTDOWN_WAIT_AT_EXIT_S = 20.0
 _SHUTDOWN_CHECK_EVERY_S = 0.2
 
 
-@dataclass(slots=True)
-class _LastingFault:
+class _LastingFault(msgspec.Struct):
     task: Task
     deadline: float = inf
     """When the guard undoes the fault, on the monotonic clock."""

@@ -8,8 +8,10 @@ The effect may come before the command finishes, or never. A supervisor may brin
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
+
+import msgspec
 
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
@@ -49,8 +51,7 @@ class FaultTransition(Enum):
     OVERDUE = auto()
 
 
-@dataclass(frozen=True, slots=True)
-class FaultTimeLimits:
+class FaultTimeLimits(msgspec.Struct, frozen=True):
     recovery_s: float = 30.0
     """How long a node may take to catch up, and then as long again to regain its vote (``--wait``)."""
     election_timeout_s: float = 3.0
@@ -66,8 +67,7 @@ class FaultTimeLimits:
         return max(MAX_LEADERLESS_ELECTION_TIMEOUTS * self.election_timeout_s, self.election_wait_s)
 
 
-@dataclass(frozen=True, slots=True)
-class FaultDuration:
+class FaultDuration(msgspec.Struct, frozen=True):
     """How long a fault may last, from its effect. The guard undoes it after that, if the program has not."""
 
     seconds: float
@@ -89,7 +89,7 @@ class FaultCycle:
     """Tracks one fault on one node from request to recovery. Times are on the program's clock; None: not yet."""
 
     fault: Fault
-    limits: FaultTimeLimits = FaultTimeLimits()
+    limits: FaultTimeLimits = field(default_factory=FaultTimeLimits)
     was_leader: bool = False
     was_voter: bool = True
     may_lose_quorum: bool = False

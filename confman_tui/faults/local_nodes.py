@@ -7,8 +7,8 @@ import socket
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 
+import msgspec
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
@@ -159,8 +159,7 @@ def _is_linked_like_a_node(node: str, sockets: Mapping[str, _Sockets], owners: M
     return bool(links) and (is_called or len({remote for _, remote in links}) > 1 or len(sockets) == 2)
 
 
-@dataclass(frozen=True, slots=True)
-class _Sockets:
+class _Sockets(msgspec.Struct, frozen=True):
     """A process's TCP sockets: the ``ports`` that it listens on, and (local port, remote port) of its connections."""
 
     ports: frozenset[int]

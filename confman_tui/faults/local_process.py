@@ -8,9 +8,9 @@ import socket
 import sys
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass
 from functools import partial
 
+import msgspec
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
@@ -28,8 +28,7 @@ def format_command(arguments: Sequence[str]) -> str:
     return printable_line(" ".join(redact_secrets(arguments)), _MAX_COMMAND_CHARS)
 
 
-@dataclass(frozen=True, slots=True)
-class ListeningProcess:
+class ListeningProcess(msgspec.Struct, frozen=True):
     pid: int
     identity: str
     """Tells it from a later process with the same pid."""

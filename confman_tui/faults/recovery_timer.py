@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from math import sqrt
+
+import msgspec
 
 from confman_tui.cluster.caught_up import LogPositions, why_behind
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
@@ -35,8 +37,7 @@ MIN_STANDARD_DEVIATIONS = 3.0
 _MAX_RECENT_WRITES_PER_KEY = 64
 
 
-@dataclass(slots=True)
-class _RecoveryMeasurement:
+class _RecoveryMeasurement(msgspec.Struct):
     """A recovery being measured, in clock times. Its steps are: the node responded, followed the leader, applied what
     it had missed, and served a fresh read. Throughput dips and elections up to `attribute_until` are its impact."""
 
@@ -63,7 +64,7 @@ class _RecoveryMeasurement:
     next_fault_at: float | None = None
     steps_reported: bool = False
     attribute_until: float = 0.0
-    recent_writes: dict[str, deque[tuple[float, int]]] = field(default_factory=dict)
+    recent_writes: dict[str, deque[tuple[float, int]]] = msgspec.field(default_factory=dict)
     """The latest (acknowledged at, value) writes of each key that is used to test whether reads are fresh."""
 
     def with_timings(self) -> NodeRecovery:
@@ -274,8 +275,7 @@ class RecoveryTimer:
         return now - LATE_REPORT_WAIT_S < timing.attribute_until
 
 
-@dataclass(frozen=True, slots=True)
-class ThroughputDip:
+class ThroughputDip(msgspec.Struct, frozen=True):
     """A period of reduced write throughput, in clock seconds. `share` is its write rate as a fraction of the baseline
     rate, and `missed` how many fewer writes were acknowledged than at the baseline rate."""
 

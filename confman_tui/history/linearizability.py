@@ -12,8 +12,9 @@ Linearizability, 2017): each combination of a set of placed operations and the o
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
-from dataclasses import dataclass
 from typing import Generic, NamedTuple, TypeVar
+
+import msgspec
 
 MAX_STEPS = 2_000_000
 """The search gives up after this many steps, which take some seconds."""
@@ -28,8 +29,7 @@ Apply = Callable[[State, Op], tuple[bool, State]]
 """The sequential model: (state, operation) -> (whether the operation's result is possible, next state)."""
 
 
-@dataclass(frozen=True, slots=True)
-class Interval(Generic[Op]):
+class Interval(msgspec.Struct, Generic[Op], frozen=True):
     operation: Op
     start: float
     end: float

@@ -8,9 +8,10 @@ import weakref
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from struct import Struct
 from threading import Lock
+
+import msgspec
 
 from confman_tui.history.operation import READ_BACK, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
@@ -28,8 +29,7 @@ _KINDS = {kind.value: kind for kind in Kind}
 _OUTCOMES = tuple(WriteOutcome)
 
 
-@dataclass(frozen=True, slots=True)
-class SpilledBlock:
+class SpilledBlock(msgspec.Struct, frozen=True):
     file: SpillFile
     offset: int
     length: int

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
 from math import inf
+
+import msgspec
 
 from confman_tui.history.linearizability import Interval
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 
-@dataclass(frozen=True, slots=True)
-class RegisterPace:
+class RegisterPace(msgspec.Struct, frozen=True):
     registers: int = 2
     reads_per_s: float = 3.0
     """The read rate of each node's own reader."""

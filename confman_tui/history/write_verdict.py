@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.core.quorum import quorum_of
 
 
-@dataclass(frozen=True, slots=True)
-class UnreadNode:
+class UnreadNode(msgspec.Struct, frozen=True):
     """A node that was left out of a verification, with a reason such as ``not ready for 30 s``."""
 
     node: str
@@ -48,14 +49,13 @@ class WriteKind(StrEnum):
     SEED = "seed"
 
 
-@dataclass(frozen=True, slots=True)
-class BrokenKey:
+class BrokenKey(msgspec.Struct, frozen=True):
     """A key with a durability violation."""
 
     key: str
     """``namespace/key``."""
     breach: Breach
-    holds: dict[str, str] = field(default_factory=dict)
+    holds: dict[str, str] = msgspec.field(default_factory=dict)
     """The key's state on each configured node, by base URL: ``as written``, ``nothing``, ``another value``, ``a refused
     value``, ``an error`` or ``not read``, followed by ``(not caught up)`` where the state proves nothing."""
     write: WriteKind | None = None

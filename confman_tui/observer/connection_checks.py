@@ -7,11 +7,12 @@ import asyncio
 import socket
 import ssl
 from collections import defaultdict
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from math import ceil
 from typing import Final, NamedTuple
 
 import httpx
+import msgspec
 
 from confman_tui.clients.exchange import transport_for
 from confman_tui.clients.http_failures import classify, printable_line
@@ -41,8 +42,7 @@ class _Attempt(NamedTuple):
     """What on this machine made the attempt meaningless."""
 
 
-@dataclass(slots=True)
-class _NodeAttempts:
+class _NodeAttempts(msgspec.Struct):
     started_at: float | None = None
     """When the latest attempt began; at first, the time of the poll that showed that the node can be connected to."""
     task: asyncio.Task[_Attempt] | None = None

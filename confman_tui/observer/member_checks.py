@@ -6,11 +6,12 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
 
 import httpx
+import msgspec
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
@@ -49,8 +50,7 @@ class _CheckResult(NamedTuple):
     denied: bool = False
 
 
-@dataclass(slots=True)
-class _EndpointChecks:
+class _EndpointChecks(msgspec.Struct):
     latest: MemberCheck = _NO_CHECK
     started_at: float = -inf
     ended_at: float = -inf

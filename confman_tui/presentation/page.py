@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+import msgspec
+
 from confman_tui.core.text.numbers import counted
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Evidence as Evidence
@@ -204,8 +206,7 @@ class Section:
         return self.below_tiles if with_tiles and self.below_tiles is not None else self.brief
 
 
-@dataclass(frozen=True, slots=True)
-class ElectionGallery:
+class ElectionGallery(msgspec.Struct, frozen=True):
     pictures: tuple[tuple[str, ElectionPicture], ...]
     """Each election's time of day, and its picture."""
     notes: tuple[str, ...]

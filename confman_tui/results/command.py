@@ -7,6 +7,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Protocol
 
+import msgspec
+
 from confman_tui.history.finding import Finding
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.tree import AnyResult, runs_in, saved_id_of
@@ -23,8 +25,7 @@ class PartWithVerdict(Protocol):
     def verdict(self) -> Verdict: ...
 
 
-@dataclass(frozen=True, slots=True)
-class WatchResult:
+class WatchResult(msgspec.Struct, frozen=True):
     run_id: str
     verdict: Verdict
 

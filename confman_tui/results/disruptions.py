@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+import msgspec
+
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
@@ -17,8 +19,7 @@ _LATE_ACK_S = 0.5
 """Writes that resume this soon after the load's end did so with its last requests."""
 
 
-@dataclass(frozen=True, slots=True)
-class CommandRun:
+class CommandRun(msgspec.Struct, frozen=True):
     """A run of the user's command that caused or ended a fault. Times in seconds from the run's first request."""
 
     line: str
@@ -162,8 +163,7 @@ def downtime_events(outages: Iterable[Outage]) -> list[list[Outage]]:
     return events
 
 
-@dataclass(frozen=True, slots=True)
-class NodeTime:
+class NodeTime(msgspec.Struct, frozen=True):
     """For how many seconds a node was out of service in a run, until its writes were read back."""
 
     node: str

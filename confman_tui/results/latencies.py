@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from functools import lru_cache
+
+import msgspec
 
 from confman_tui.load.metrics.histogram import decode_buckets
 
 _MAX_ENCODED_HISTOGRAM_CHARS = 400_000
 
 
-@dataclass(frozen=True, slots=True)
-class Latencies:
+class Latencies(msgspec.Struct, frozen=True):
     """The latency histogram of a run, or of some of its requests. ``name`` is its label in a graph's legend."""
 
     buckets: Mapping[int, int]

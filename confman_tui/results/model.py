@@ -9,6 +9,8 @@ from itertools import pairwise
 from statistics import fmean
 from typing import Literal
 
+import msgspec
+
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
@@ -66,24 +68,21 @@ class Trend:
     cause, so only JSON has it."""
 
 
-@dataclass(frozen=True, slots=True)
-class RateChange:
+class RateChange(msgspec.Struct, frozen=True):
     """A change of an open loop's target rate (req/s), ``after_s`` seconds into the run (negative in the warm-up)."""
 
     after_s: float
     rate: float
 
 
-@dataclass(frozen=True, slots=True)
-class UserChange:
+class UserChange(msgspec.Struct, frozen=True):
     """A change of a closed loop's number of users, ``after_s`` seconds into the run (negative in the warm-up)."""
 
     after_s: float
     users: int
 
 
-@dataclass(frozen=True, slots=True)
-class Spread:
+class Spread(msgspec.Struct, frozen=True):
     """Summary statistics of one metric over ``runs`` repeats. ``stdev`` (of the sample) is None with one run."""
 
     runs: int
@@ -214,8 +213,7 @@ class ThresholdOutcome:
         return self.state in (ThresholdState.FAILED, ThresholdState.UNKNOWN)
 
 
-@dataclass(frozen=True, slots=True)
-class NodeMetrics:
+class NodeMetrics(msgspec.Struct, frozen=True):
     """A node's server metrics (such as heartbeat and WAL fsync latencies) over one run."""
 
     node: str

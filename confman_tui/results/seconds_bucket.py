@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Self
+
+import msgspec
 
 from confman_tui.core.percentiles import ShownPercentiles
 from confman_tui.load.run_model.failure_causes import Cause
@@ -86,8 +88,7 @@ def _step(start: float, end: float, part: Slice | SecondsBucket) -> RequestStep:
     return RequestStep(start, end, part.reads_ok, part.writes_ok, part.failed, **ShownPercentiles.percentiles_in(part))
 
 
-@dataclass(frozen=True, slots=True)
-class SlicedSecond:
+class SlicedSecond(msgspec.Struct, frozen=True):
     """The part of a `SecondSample` that a report's graphs need besides the timeline's CSV file."""
 
     start: float
@@ -100,4 +101,4 @@ class SlicedSecond:
     still_stalled: int = 0
     stalled_count: int = 0
     hub_lag_s: float = 0.0
-    worker_cpu: Mapping[str, float] = field(default_factory=dict)
+    worker_cpu: Mapping[str, float] = msgspec.field(default_factory=dict)

@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 from statistics import median
 from typing import NamedTuple
 
+import msgspec
+
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind, LoggedEvent
 from confman_tui.load.run_model.sample import SecondSample
 
@@ -24,8 +26,7 @@ class NodeSnapshot:
     by_leader: bool
 
 
-@dataclass(frozen=True, slots=True)
-class RunSnapshots:
+class RunSnapshots(msgspec.Struct, frozen=True):
     count: int
     times: tuple[NodeSnapshot, ...]
     """The first `MAX_SAVED_SNAPSHOTS`."""

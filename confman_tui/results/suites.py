@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
 from statistics import median
 
 import msgspec
@@ -21,8 +20,7 @@ def suite_id_for(first_run: Manifest) -> str:
     return first_run.id.replace(f"-{first_run.scenario}-", f"-{SUITE}-", 1)
 
 
-@dataclass(frozen=True, slots=True)
-class Suite:
+class Suite(msgspec.Struct, frozen=True):
     id: str
     runs: tuple[Manifest, ...]
     """In their order, with each repeat."""

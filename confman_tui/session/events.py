@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Literal
 
+import msgspec
+
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.node_logs import LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
@@ -67,8 +69,7 @@ class Phase(StrEnum):
     CLOSED = "closed"
 
 
-@dataclass(frozen=True, slots=True)
-class PhaseChanged:
+class PhaseChanged(msgspec.Struct, frozen=True):
     phase: Phase
     at: float
     detail: str = ""
@@ -79,8 +80,7 @@ class PhaseChanged:
     """(endpoint, name) for those ``nodes`` that this program has named, since it chose their ports."""
 
 
-@dataclass(frozen=True, slots=True)
-class ProgressMade:
+class ProgressMade(msgspec.Struct, frozen=True):
     """Progress of work with a known end (seeding, verifying, cleaning, waiting for a leader)."""
 
     activity: Phase
@@ -126,8 +126,7 @@ class ScenarioStarted:
         return shown_run_name(self.name, self.users, self.rate)
 
 
-@dataclass(frozen=True, slots=True)
-class RunDeferred:
+class RunDeferred(msgspec.Struct, frozen=True):
     """Scenarios were queued until the current activity ends. Replaces the previous `RunDeferred`."""
 
     names: tuple[str, ...]
@@ -136,8 +135,7 @@ class RunDeferred:
     """The activity that the scenarios wait for, such as ``write-1u``; empty if they wait for seeding."""
 
 
-@dataclass(frozen=True, slots=True)
-class DeferredRunDropped:
+class DeferredRunDropped(msgspec.Struct, frozen=True):
     """The scenarios of the last `RunDeferred` will not begin after all."""
 
     names: tuple[str, ...]
@@ -146,8 +144,7 @@ class DeferredRunDropped:
     """The reason in a few words: ``stopped``, or the error."""
 
 
-@dataclass(frozen=True, slots=True)
-class RateChanged:
+class RateChanged(msgspec.Struct, frozen=True):
     """The rate of a running open loop changed from ``before`` to ``rate``, both in requests per second."""
 
     scenario: str
@@ -156,8 +153,7 @@ class RateChanged:
     before: float
 
 
-@dataclass(frozen=True, slots=True)
-class UsersChanged:
+class UsersChanged(msgspec.Struct, frozen=True):
     """The number of users of a running closed loop changed from ``before`` to ``users``."""
 
     scenario: str
@@ -224,8 +220,7 @@ class UnsavedLinesRead:
     """The events and the messages of a `RaftEventsLogged`, with their text."""
 
 
-@dataclass(frozen=True, slots=True)
-class LogSourcesChanged:
+class LogSourcesChanged(msgspec.Struct, frozen=True):
     """Where the log of each of the user's own nodes comes from, or why there is none."""
 
     sources: tuple[LogSource, ...]
@@ -233,8 +228,7 @@ class LogSourcesChanged:
     saves_lines: bool = False
 
 
-@dataclass(frozen=True, slots=True)
-class GeneratorWatched:
+class GeneratorWatched(msgspec.Struct, frozen=True):
     """The load generator's and the machine's CPU use in the last second. Each event replaces the previous one."""
 
     sample: GeneratorSample
@@ -274,8 +268,7 @@ class VerificationEnded:
     result: Verification
 
 
-@dataclass(frozen=True, slots=True)
-class LateWritesFound:
+class LateWritesFound(msgspec.Struct, frozen=True):
     """Writes that the cluster rejected, and that were absent when their run was verified, have appeared since."""
 
     scenario: str
@@ -285,15 +278,13 @@ class LateWritesFound:
     """Whether `RunAmended` follows; in the runs that releases up to 0.6.0 saved, it does not."""
 
 
-@dataclass(frozen=True, slots=True)
-class RunAmended:
+class RunAmended(msgspec.Struct, frozen=True):
     """A finding came after a run had ended. ``result`` replaces the run's result, also as a part of others."""
 
     result: ScenarioResult
 
 
-@dataclass(frozen=True, slots=True)
-class RegistersRead:
+class RegistersRead(msgspec.Struct, frozen=True):
     """The reads of the stale-read check's test keys (registers) since the last such event; about twice a second."""
 
     counts: tuple[tuple[float, int, int, int], ...]
@@ -328,8 +319,7 @@ class DrillRoundEnded:
     round: DrillRound
 
 
-@dataclass(frozen=True, slots=True)
-class SeriesStepEnded:
+class SeriesStepEnded(msgspec.Struct, frozen=True):
     """A series has advanced: a step ended, or a capacity search chose its next rate. ``series`` is its state so far."""
 
     series: RunSeries
@@ -340,8 +330,7 @@ class SeriesEnded:
     series: RunSeries
 
 
-@dataclass(frozen=True, slots=True)
-class SweepRefused:
+class SweepRefused(msgspec.Struct, frozen=True):
     """A sweep over key counts can't run: the cluster has ``held`` keys, more than the ``largest`` requested count."""
 
     held: int
@@ -351,16 +340,14 @@ class SweepRefused:
     at: float
 
 
-@dataclass(frozen=True, slots=True)
-class ConfirmationNeeded:
+class ConfirmationNeeded(msgspec.Struct, frozen=True):
     """An activity would seed so much that the user has to confirm it (`SessionCommands.confirm_seeding`)."""
 
     volume: SeedVolume
     at: float
 
 
-@dataclass(frozen=True, slots=True)
-class LeftoversFound:
+class LeftoversFound(msgspec.Struct, frozen=True):
     """Earlier runs left benchmark data in these namespaces; empty once the data has been removed."""
 
     namespaces: tuple[str, ...]

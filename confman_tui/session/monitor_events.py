@@ -6,6 +6,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+import msgspec
+
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.history.statement import SavedStatement
@@ -36,8 +38,7 @@ class NoticeGiven:
     """A few words that stand for a long ``text`` in the dashboard's list of events."""
 
 
-@dataclass(frozen=True, slots=True)
-class WatchModeChanged:
+class WatchModeChanged(msgspec.Struct, frozen=True):
     """Fast polling of the nodes began (``alert`` is true) or ended."""
 
     alert: bool
@@ -48,8 +49,7 @@ class WatchModeChanged:
     """The configured intervals of polls and probe writes."""
 
 
-@dataclass(frozen=True, slots=True)
-class MetricsScraped:
+class MetricsScraped(msgspec.Struct, frozen=True):
     """A node's metrics were scraped. Never dropped: each scrape covers the time since the previous one."""
 
     scrape: NodeScrape

@@ -7,9 +7,11 @@ import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Coroutine, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVarTuple
+
+import msgspec
 
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core import event_loop
@@ -60,8 +62,7 @@ _START_DEMO_ACTIVITY = Activity(
 )
 
 
-@dataclass(frozen=True, slots=True)
-class SessionCommand:
+class SessionCommand(msgspec.Struct, frozen=True):
     """A command that the session runs by the rules of a headless one, and ends with."""
 
     run_and_close: Callable[[Session], Coroutine[Any, Any, object]]

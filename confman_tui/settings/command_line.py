@@ -6,11 +6,11 @@ import re
 import shlex
 import sys
 from collections.abc import Sequence
-from dataclasses import dataclass
 from itertools import pairwise, takewhile
 from typing import NoReturn
 
 import click
+import msgspec
 from click.core import ParameterSource
 
 from confman_tui import __version__
@@ -24,8 +24,7 @@ from confman_tui.settings.values import boolean, closest
 from confman_tui.settings.values.input_text import with_suggestion
 
 
-@dataclass(frozen=True, slots=True)
-class ParsedCommandLine:
+class ParsedCommandLine(msgspec.Struct, frozen=True):
     command: str
     """``bench`` (no subcommand), or one of `SUBCOMMANDS`."""
     flags: Flags

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from typing import Final, NamedTuple
+
+import msgspec
 
 PROBE_NAMESPACE: Final = "bench-probe"
 """The namespace of the writes that test whether the cluster is available."""
@@ -15,8 +16,7 @@ SHARED_NAMESPACES: Final = (PROBE_NAMESPACE, REGISTER_NAMESPACE)
 """Namespaces that all running benchmarks share, whatever their tier. Each benchmark uses its own keys in them."""
 
 
-@dataclass(frozen=True, slots=True)
-class Tier:
+class Tier(msgspec.Struct, frozen=True):
     """A named data set size: how many namespaces and keys are seeded before a run."""
 
     name: str

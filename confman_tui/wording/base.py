@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar, get_args
 
+import msgspec
+
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.history.statement import NodeCondition, Note, Statement
@@ -45,8 +47,7 @@ class Advice:
         return Advice(self.label, text, when)
 
 
-@dataclass(frozen=True, slots=True)
-class AdviceContext:
+class AdviceContext(msgspec.Struct, frozen=True):
     """What advice is fitted to, so that it names no flag that is given already or does not apply."""
 
     runs: Sequence[ScenarioResult] = ()

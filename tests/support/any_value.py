@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 import random
 import typing
 from collections.abc import Callable, Mapping
@@ -14,6 +13,7 @@ from typing import Any
 
 from confman_tui.cluster.health.findings.of_members import MemberDown
 from confman_tui.cluster.health.model import HealthFinding
+from tests.support.model_values import field_names
 
 _type_hints = cache(typing.get_type_hints)
 
@@ -60,14 +60,14 @@ class AnyValue:
             return self._random.choice([member for member in kind if member.value != ""])
         if issubclass(kind, tuple):
             return kind(*map(self.of, _type_hints(kind).values()))
-        if dataclasses.is_dataclass(kind):
+        if field_names(kind) is not None:
             return self._instance_of(kind)
         raise NotImplementedError(f"values of {kind} are not made here")
 
     def _instance_of(self, kind: type) -> Any:
         """A class that has parts of its own kind gets one level of them."""
         hints = _type_hints(kind)
-        names = [field.name for field in dataclasses.fields(kind) if field.init]
+        names = field_names(kind)
         if kind in self._enclosing:
             names = [name for name in names if kind not in typing.get_args(hints[name])]
         self._enclosing.append(kind)

@@ -33,7 +33,13 @@ TIMES = {
 def field_names(kind):
     if dataclasses.is_dataclass(kind):
         return [field.name for field in dataclasses.fields(kind) if field.init]
-    return getattr(kind, "__struct_fields__", None) or getattr(kind, "_fields", None)
+    return getattr(kind, "__struct_fields__", getattr(kind, "_fields", None))
+
+
+def _default_of(kind, name):
+    if issubclass(kind, msgspec.Struct):
+        return next(field.default for field in msgspec.structs.fields(kind) if field.name == name)
+    return getattr(kind, "__dataclass_fields__", {}).get(name, dataclasses.field()).default
 
 
 def with_rounded_floats(value):
@@ -95,6 +101,6 @@ class Filler:
         if (key := f"{kind.__name__}.{name}") in self._given:
             return self._given[key]
         if bool in (hint, *typing.get_args(hint)):
-            return getattr(kind, "__dataclass_fields__", {}).get(name, dataclasses.field()).default is not True
+            return _default_of(kind, name) is not True
         value = self.make(hint)
         return value + EPOCH_S if isinstance(value, float) and name in TIMES else value

@@ -1,7 +1,6 @@
 """A row of the table of a node's metrics is enough for the metric to arrive wherever the row says."""
 
 import csv
-from dataclasses import fields
 
 import pytest
 
@@ -22,6 +21,7 @@ from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.charts.node_metrics import NodeMetricPlot
 from confman_tui.tui.time_series.store import History
 from tests.support import result_samples
+from tests.support.model_values import field_names
 from tests.support.screen import open_screen
 from tests.support.screen_story import NODES, START, view
 from tests.support.stacked import plot_of
@@ -41,12 +41,8 @@ def scraped(metrics, since):
     return NodeScrape(NODE, since + 2, activity=totals(16).since(totals(10), since, since + 2))
 
 
-def field_names(record):
-    return {field.name for field in fields(record)}
-
-
 def test_the_table_the_records_and_the_systems_name_the_same_metrics():
-    assert field_names(NodeActivity) - {"since", "until", "restarts"} == SCRAPED_METRICS.keys()
+    assert set(field_names(NodeActivity)) - {"since", "until", "restarts"} == SCRAPED_METRICS.keys()
     records = {MetricSource.HEALTH: MemberHealth, MetricSource.PROCESS: NodeUsage, MetricSource.CPU: NodeReadings}
     assert all(metric.name in field_names(records.get(metric.source, NodeActivity)) for metric in NODE_METRICS)
     assert {name for system in SYSTEMS.values() for name in system.metrics.series} == SCRAPED_METRICS.keys()

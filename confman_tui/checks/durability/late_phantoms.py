@@ -7,8 +7,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Sequence
 from contextlib import aclosing
-from dataclasses import dataclass, field
 
+import msgspec
 from msgspec.structs import replace
 
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
@@ -22,15 +22,14 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, BrokenKey
 
 
-@dataclass(slots=True)
-class LatePhantomResult:
+class LatePhantomResult(msgspec.Struct):
     """The result of rereading ``write_count`` refused writes, of which ``read_count`` could be read."""
 
     write_count: int = 0
     read_count: int = 0
-    phantoms_by_run: dict[str, list[BrokenKey]] = field(default_factory=dict)
-    first_key_by_run: dict[str, ViolatingKey] = field(default_factory=dict)
-    wrong_nodes_by_run: dict[str, set[str]] = field(default_factory=dict)
+    phantoms_by_run: dict[str, list[BrokenKey]] = msgspec.field(default_factory=dict)
+    first_key_by_run: dict[str, ViolatingKey] = msgspec.field(default_factory=dict)
+    wrong_nodes_by_run: dict[str, set[str]] = msgspec.field(default_factory=dict)
 
 
 class RefusedWrites:

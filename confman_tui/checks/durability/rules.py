@@ -22,6 +22,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
+import msgspec
+
 from confman_tui.checks.durability.evidence import Violations, write_kind_of
 from confman_tui.checks.examples.of_keys import ViolatingKey
 from confman_tui.core.quorum import quorum_of
@@ -199,8 +201,7 @@ def broken_key(
     return BrokenKey(f"{namespace}/{key}", breach, holds, write)
 
 
-@dataclass(slots=True)
-class VerificationCounts:
+class VerificationCounts(msgspec.Struct):
     """The running key counts of a verification, mostly by `WriteFate`. ``stale`` counts keys that were correct only
     when read again, and ``recovered`` counts indeterminate writes that were applied. ``checked`` includes the
     ``untouched`` keys, which were only seeded."""
@@ -220,10 +221,10 @@ class VerificationCounts:
     lost_seeded: int = 0
     lost_deletes: int = 0
     lost_interrupted: int = 0
-    broken_keys: list[BrokenKey] = field(default_factory=list)
-    phantoms: set[str] = field(default_factory=set)
+    broken_keys: list[BrokenKey] = msgspec.field(default_factory=list)
+    phantoms: set[str] = msgspec.field(default_factory=set)
     """The keys that have the value of a refused write, as ``namespace/key``."""
-    violations: Violations = field(default_factory=Violations)
+    violations: Violations = msgspec.field(default_factory=Violations)
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
         """Return ``verification`` with these counts and the (acknowledged, refused, indeterminate) ``outcomes``."""

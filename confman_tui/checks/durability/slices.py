@@ -6,9 +6,10 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import AsyncGenerator, Callable, Collection, Iterable, Mapping
-from dataclasses import dataclass, field
 from itertools import chain
 from typing import TypeVar
+
+import msgspec
 
 from confman_tui.checks.durability.rules import KeyExpectation, expectation_of
 from confman_tui.history.log import OperationLog
@@ -33,17 +34,16 @@ async def iterate_cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]
         yield item
 
 
-@dataclass(frozen=True, slots=True)
-class KeySlice:
+class KeySlice(msgspec.Struct, frozen=True):
     """Keys of one namespace that are read together, with their expected and their read values."""
 
     namespace: str
     namespace_key_count: int
     """An estimate for the whole namespace, not only this slice."""
-    expectations: dict[str, KeyExpectation] = field(default_factory=dict)
-    digests_by_node: dict[str, dict[str, int]] = field(default_factory=dict)
+    expectations: dict[str, KeyExpectation] = msgspec.field(default_factory=dict)
+    digests_by_node: dict[str, dict[str, int]] = msgspec.field(default_factory=dict)
     """The digests (hashes) of the values last read, by node and key."""
-    errors: dict[str, dict[str, str]] = field(default_factory=dict)
+    errors: dict[str, dict[str, str]] = msgspec.field(default_factory=dict)
     """The text of the latest error of each failed read, by key and node."""
     digest_of: Callable[[str], int] = value_digest
 

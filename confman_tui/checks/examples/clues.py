@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from math import inf, nextafter
+
+import msgspec
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.injected_fault import Fault
@@ -16,8 +17,7 @@ _TAKES_EFFECT_S = 0.05
 """A request that is sent this soon after a fault may have been served before it."""
 
 
-@dataclass(frozen=True, slots=True)
-class FaultPeriod:
+class FaultPeriod(msgspec.Struct, frozen=True):
     kind: FaultKind
     node: str
     start: float

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+
+import msgspec
 
 from confman_tui.checks.examples.clues import ClueFinder
 from confman_tui.checks.examples.operation_steps import operation_step, telling_writes, value_names
@@ -21,8 +22,7 @@ _CLUE_ORDER = (*ClueKind, None)
 _CAUSE_FOLLOWS = (ClueKind.RESTARTED_LATER, ClueKind.LEADER_LOST_LATER)
 
 
-@dataclass(frozen=True, slots=True)
-class ViolatingKey:
+class ViolatingKey(msgspec.Struct, frozen=True):
     """What the read-back hands over of a key that is wrong."""
 
     breach: Breach

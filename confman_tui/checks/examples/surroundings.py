@@ -15,8 +15,10 @@ The put is shown at 1.50 s.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from math import inf
+
+import msgspec
 
 from confman_tui.checks.examples.clues import FaultPeriod, fault_periods
 from confman_tui.cluster.injected_fault import Fault
@@ -36,14 +38,13 @@ _RESPONSES = (StepOutcome.ACKNOWLEDGED, StepOutcome.CONFLICT)
 """The outcomes that only a running node can cause."""
 
 
-@dataclass(frozen=True, slots=True)
-class Surroundings:
+class Surroundings(msgspec.Struct, frozen=True):
     """What is known of a run apart from its operations."""
 
     faults: Sequence[Fault] = ()
     elections: Sequence[Election] = ()
     log_lines: Sequence[NodeLogLine] = ()
-    node_names: Mapping[str, str] = field(default_factory=dict)
+    node_names: Mapping[str, str] = msgspec.field(default_factory=dict)
 
     def add_to(self, finding: Finding) -> Finding:
         return finding.with_examples(map(self.around, finding.examples))

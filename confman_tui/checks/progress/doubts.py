@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import combinations
 
+import msgspec
+
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView
 from confman_tui.settings.faults.kinds import PAST_TENSE
@@ -14,8 +16,7 @@ from confman_tui.settings.faults.kinds import PAST_TENSE
 _MIN_FAILURES = 2
 
 
-@dataclass(frozen=True, slots=True)
-class ProgressLimits:
+class ProgressLimits(msgspec.Struct, frozen=True):
     """The time to recover, and the shorter times, which shrink with it."""
 
     recovery_s: float
@@ -84,8 +85,7 @@ class Situation:
         )
 
 
-@dataclass(frozen=True, slots=True)
-class Attempt:
+class Attempt(msgspec.Struct, frozen=True):
     """One request of the check itself."""
 
     node: str

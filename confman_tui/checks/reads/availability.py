@@ -6,8 +6,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.unobserved import Unobserved
@@ -40,8 +42,7 @@ class NodeAvailability:
     """The load's own reads that failed on this node, whatever the other nodes did."""
 
 
-@dataclass(slots=True)
-class _FailureTracker:
+class _FailureTracker(msgspec.Struct):
     """Tracks the periods in which one client's consecutive requests to a node failed. A period lasts only as long as
     there is evidence of it: it ends with its last failure if the client sends nothing for ``max_pause_s``."""
 
@@ -52,7 +53,7 @@ class _FailureTracker:
     last_failed_at: float = 0.0
     refused: bool = False
     """Whether any failure of the current period was an error rather than a timeout."""
-    periods: list[Period] = field(default_factory=list)
+    periods: list[Period] = msgspec.field(default_factory=list)
 
     def record_failure(self, sent_at: float, ended_at: float, *, refused: bool) -> None:
         if sent_at - self.last_failed_at > self.max_pause_s:

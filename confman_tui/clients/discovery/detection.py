@@ -13,8 +13,9 @@ import asyncio
 import ssl
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from itertools import product
+
+import msgspec
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import (
@@ -37,14 +38,12 @@ _WAIT_FOR_OTHER_NODES_S = 3 * PROBE_TIMEOUT_S
 """How long throttled probes are still waited for after a node has responded as another system."""
 
 
-@dataclass(frozen=True, slots=True)
-class DetectedSystem:
+class DetectedSystem(msgspec.Struct, frozen=True):
     system: System
     version: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class _ProbeResult:
+class _ProbeResult(msgspec.Struct, frozen=True):
     """What one node said to one system's status request. Without a version and an error, it did not respond."""
 
     node: str

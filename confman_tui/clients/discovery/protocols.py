@@ -7,9 +7,9 @@ import re
 import ssl
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
 
 import httpx
+import msgspec
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S, shows_life
@@ -27,11 +27,10 @@ PEER_PORT_REQUEST = HttpRequest("GET", "/raft/probing")
 """Succeeds only on etcd's port for Raft traffic."""
 
 
-@dataclass(slots=True)
-class EtcdProtocolSupport:
+class EtcdProtocolSupport(msgspec.Struct):
     version: str | None = None
     """None if no endpoint responded as etcd; empty if its status needs a login, or hangs."""
-    unsupported: dict[str, str] = field(default_factory=dict)
+    unsupported: dict[str, str] = msgspec.field(default_factory=dict)
     """The unsupported protocols, each mapped to the URL of one endpoint that does not serve the protocol."""
 
 

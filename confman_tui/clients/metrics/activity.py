@@ -7,11 +7,12 @@ from dataclasses import dataclass
 from functools import reduce
 from typing import Any
 
+import msgspec
+
 from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS, MetricSource, NodeMetric
 
 
-@dataclass(frozen=True, slots=True)
-class Durations:
+class Durations(msgspec.Struct, frozen=True):
     """The count, total and slowest of a node's timings of one kind of operation, in ms. The slowest lies between
     ``slowest_over_ms`` and ``slowest_at_most_ms``, which are derived from the histogram's buckets, mean and sum."""
 
@@ -89,8 +90,7 @@ class NodeActivity:
         )
 
 
-@dataclass(frozen=True, slots=True)
-class HealthMetrics:
+class HealthMetrics(msgspec.Struct, frozen=True):
     """The health data in one scrape. A field is None if the node does not report it."""
 
     fsync_p99_ms: float | None = None

@@ -24,6 +24,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf
 
+import msgspec
+
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import Ack, AttemptSummary
 from confman_tui.cluster.downtime.usual_writes import UsualLatency
@@ -57,8 +59,7 @@ class GapStart:
         return self.leader_last_seen or self.start
 
 
-@dataclass(frozen=True, slots=True)
-class GapBounds:
+class GapBounds(msgspec.Struct, frozen=True):
     """The (earliest, latest) time at which writes may have become impossible, and possible again."""
 
     start: tuple[float, float]

@@ -14,10 +14,12 @@ Nor is this program's own stall: only the rest of a gap counts, and is a lower b
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import pairwise
 from math import inf
 from operator import itemgetter
+
+import msgspec
 
 from confman_tui.cluster.downtime.gap_bounds import (
     GapBounds,
@@ -35,8 +37,7 @@ from confman_tui.core.periods import covered_s
 from confman_tui.core.silence import MIN_DOWNTIME_S
 
 
-@dataclass(frozen=True, slots=True)
-class Gap:
+class Gap(msgspec.Struct, frozen=True):
     """A period in which writes were attempted, and none was acknowledged."""
 
     window: WriteWindow

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from itertools import pairwise
 from statistics import median
+
+import msgspec
 
 from confman_tui.cluster.downtime.slots import SLOT_S, AckSummary
 from confman_tui.cluster.downtime.write_record import WriteRecord
@@ -51,8 +52,7 @@ def _gap_with_writes_in_flight_s(record: WriteRecord, earlier: AckSummary, later
     return acked_at - sent_at
 
 
-@dataclass(frozen=True, slots=True)
-class UsualLatency:
+class UsualLatency(msgspec.Struct, frozen=True):
     """The cluster's normal write latency at some time."""
 
     longest_s: float = 0.0

@@ -5,9 +5,11 @@ A member with an endpoint is assessed by its own polls and metrics. Of one witho
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from math import inf
 from typing import Final, NamedTuple
+
+import msgspec
 
 from confman_tui.clients.metrics.activity import HealthMetrics
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, health_through_balancer
@@ -38,8 +40,7 @@ class _Standing(NamedTuple):
     error: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class MemberAssessor:
+class MemberAssessor(msgspec.Struct, frozen=True):
     """Assesses single members at the moment of one ``view``."""
 
     view: ClusterView

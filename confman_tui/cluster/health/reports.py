@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass, field
 from math import inf
 from typing import Final
+
+import msgspec
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.poll_kind import ConnectionCheck
@@ -54,8 +55,7 @@ class CommitCounter:
         return None
 
 
-@dataclass(slots=True)
-class LocalReads:
+class LocalReads(msgspec.Struct):
     """Whether a node answers ordinary reads, on a system where that shows nothing about the quorum."""
 
     answered_at: float = -inf
@@ -76,8 +76,7 @@ class LocalReads:
         return self.answered_at > now - MAX_EVIDENCE_AGE_S or None
 
 
-@dataclass(slots=True)
-class EndpointReports:
+class EndpointReports(msgspec.Struct):
     """One endpoint's latest poll, linearizable read (``check``), status data (``vitals``) and metrics, with the times
     of their changes. ``metrics_hint`` tells the user how to enable metrics that the node refused."""
 
@@ -87,32 +86,32 @@ class EndpointReports:
     poll_failed_at: float = -inf
     failing_since: float = -inf
     """When the latest streak of failed polls began: the end of its first poll."""
-    check: MemberCheck = field(default_factory=MemberCheck)
+    check: MemberCheck = msgspec.field(default_factory=MemberCheck)
     served_at: float = -inf
     """When the latest successful linearizable request (health check or load request) was sent to the endpoint."""
     failed_checks: tuple[float, ...] = ()
     """When the last two failed checks were sent."""
-    local_reads: LocalReads = field(default_factory=LocalReads)
-    vitals: Vitals = field(default_factory=Vitals)
+    local_reads: LocalReads = msgspec.field(default_factory=LocalReads)
+    vitals: Vitals = msgspec.field(default_factory=Vitals)
     vitals_at: float = -inf
     applied_unchanged_since: float = inf
     """When the node first reported its current applied index and revision."""
     has_advanced: bool = False
     """Whether its applied index or revision was seen to change."""
-    metrics: HealthMetrics = field(default_factory=HealthMetrics)
+    metrics: HealthMetrics = msgspec.field(default_factory=HealthMetrics)
     metrics_at: float = -inf
     metrics_hint: str = ""
     scraped: bool = False
     """Whether a scrape of the node's metrics has ended, even if the node refused it."""
-    peer_missing_since: dict[str, float] = field(default_factory=dict)
+    peer_missing_since: dict[str, float] = msgspec.field(default_factory=dict)
     """For each peer's member ID, when the node first reported the connection as lost."""
     peers_first_listed_at: float = inf
     live_peers: tuple[str, ...] = ()
     live_peers_at: float = -inf
-    listed_voters: ListedVoters = field(default_factory=ListedVoters)
+    listed_voters: ListedVoters = msgspec.field(default_factory=ListedVoters)
     voters_commit_index: int | None = None
     """The first commit index that the node reported together with its current list of voters."""
-    commits: CommitCounter = field(default_factory=CommitCounter)
+    commits: CommitCounter = msgspec.field(default_factory=CommitCounter)
 
     def record_poll(self, poll: Poll) -> None:
         previous = self.poll

@@ -11,7 +11,9 @@ come by 24 s, nothing would wait for it any longer, and the time would only coun
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
+
+import msgspec
 
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.restarts.model import MAX_STARTUP_S, ClusterRestart, RestartEvidence
@@ -26,15 +28,14 @@ _MAX_STOPPING_S = 15.0
 """A node that went down earlier than this before the last one did so for a reason of its own."""
 
 
-@dataclass(slots=True)
-class _Absence:
+class _Absence(msgspec.Struct):
     before: Mapping[str, NodeView]
     """Each voter as it was when the last one went down."""
     stopping_at: float
     down_at: float
-    back_at: dict[str, float] = field(default_factory=dict)
-    evidence: dict[str, RestartEvidence] = field(default_factory=dict)
-    down_again: set[str] = field(default_factory=set)
+    back_at: dict[str, float] = msgspec.field(default_factory=dict)
+    evidence: dict[str, RestartEvidence] = msgspec.field(default_factory=dict)
+    down_again: set[str] = msgspec.field(default_factory=set)
     """The nodes that went down once more, so that a new process says nothing about this absence."""
     ended_at: float | None = None
     """When a majority responded again, or a leader did."""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
+import msgspec
 import psutil
 
 from confman_tui.core.machine.cores import affinity, cpu_quota
@@ -12,8 +12,7 @@ from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.machine.processes import PROCESS_ERRORS
 
 
-@dataclass(frozen=True, slots=True)
-class CoreLoad:
+class CoreLoad(msgspec.Struct, frozen=True):
     """The CPU use of all processes between two readings."""
 
     busy_by_core: Mapping[int, float]

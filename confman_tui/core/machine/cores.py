@@ -5,8 +5,9 @@ from __future__ import annotations
 import os
 import sys
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
+
+import msgspec
 
 
 def affinity(pid: int = 0) -> frozenset[int]:
@@ -21,8 +22,7 @@ def usable_cores() -> int:
     return len(affinity())
 
 
-@dataclass(frozen=True, slots=True)
-class CpuQuota:
+class CpuQuota(msgspec.Struct, frozen=True):
     """A cgroup's limit, such as that of ``docker run --cpus``."""
 
     cores: float

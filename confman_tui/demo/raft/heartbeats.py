@@ -3,9 +3,9 @@ number in the field `ROUND_FIELD`, because they can be lost or late."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
 from typing import Final
 
+import msgspec
 from pysyncobj.node import Node
 
 from confman_tui.demo.raft.log_matching import Message
@@ -17,10 +17,9 @@ MAX_PENDING_ROUNDS: Final = 200
 ROUND_FIELD: Final = "heartbeat_round"
 
 
-@dataclass(slots=True)
-class _Round:
+class _Round(msgspec.Struct):
     started_at: float
-    sent_at: dict[str, float] = field(default_factory=dict)
+    sent_at: dict[str, float] = msgspec.field(default_factory=dict)
     response_count: int = 0
 
 

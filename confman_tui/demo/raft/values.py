@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from enum import Enum
+
+import msgspec
 
 
 class LogGapError(Exception):
     """The node lacks log entries that it can't get yet, so it must not serve reads."""
 
 
-@dataclass(frozen=True, slots=True)
-class RaftStatus:
+class RaftStatus(msgspec.Struct, frozen=True):
     term: int
     leader: str | None
     """The leader's name, which may be this node's; None if no leader is known."""

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
-from dataclasses import dataclass
 from functools import cached_property
 from math import inf
+
+import msgspec
 
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import LONG_SILENCE_S
@@ -26,8 +27,7 @@ RESPONDING = NOT_LEADING | {Standing.LEADS, Standing.ELECTED}
 _GIVING_UP = (ElectionEventKind.TIMEOUT, ElectionEventKind.PRE_VOTE)
 
 
-@dataclass(frozen=True, slots=True)
-class Stretch:
+class Stretch(msgspec.Struct, frozen=True):
     """A time in which a node's polls showed the same. The last one ends with the evidence."""
 
     start_s: float

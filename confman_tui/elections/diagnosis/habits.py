@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import msgspec
 
 
-@dataclass(frozen=True, slots=True)
-class SystemHabits:
+class SystemHabits(msgspec.Struct, frozen=True):
     transfers: bool = True
     """Whether a leader may hand over its leadership."""
     may_resign: bool = False

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+import msgspec
+
 from confman_tui.elections.events import ElectionEvent, UnusualLine
 
 EVIDENCE_DEADLINE_S = 30.0
@@ -75,8 +77,7 @@ class Quantity(StrEnum):
     """The node served its metrics while its polls timed out. It has no value."""
 
 
-@dataclass(frozen=True, slots=True)
-class Reading:
+class Reading(msgspec.Struct, frozen=True):
     """What a node measured between two scrapes or samples. An operation counts in the period in which it ended."""
 
     quantity: Quantity

@@ -10,8 +10,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from math import inf
+
+import msgspec
 
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary, RejectionReason, StepDownReason
@@ -61,10 +63,9 @@ _OLD_WORDINGS = {
 """The messages from before the library logged fields, and how it words them now."""
 
 
-@dataclass(slots=True)
-class _ClusterTraits:
+class _ClusterTraits(msgspec.Struct):
     has_pre_votes: bool | None = None
-    address_by_id: dict[str, str] = field(default_factory=dict)
+    address_by_id: dict[str, str] = msgspec.field(default_factory=dict)
 
 
 class HashiCorpParser(LogParser):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
@@ -19,8 +20,7 @@ class ElectionPhaseKind(StrEnum):
     """From the win to the first write."""
 
 
-@dataclass(frozen=True, slots=True)
-class ElectionPhase:
+class ElectionPhase(msgspec.Struct, frozen=True):
     kind: ElectionPhaseKind
     start_s: float
     end_s: float

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
@@ -31,8 +32,7 @@ class TraitKind(StrEnum):
     LEADER_RESPONDED = "leader_responded"
 
 
-@dataclass(frozen=True, slots=True)
-class ElectionTrait:
+class ElectionTrait(msgspec.Struct, frozen=True):
     kind: TraitKind
     node: str | None = None
     cause: DiagnosedCause | None = None

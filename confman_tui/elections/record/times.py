@@ -11,8 +11,9 @@ The write downtime and the client stall are lengths, with a start of their own.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from math import inf
+
+import msgspec
 
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
@@ -32,8 +33,7 @@ _SIGNS_OF_DETECTION = frozenset(
 )
 
 
-@dataclass(frozen=True, slots=True)
-class ElectionTimes:
+class ElectionTimes(msgspec.Struct, frozen=True):
     """Seconds since `Election.origin`, with two decimals, in ascending order. None is for what was not observed."""
 
     detection_s: float | None

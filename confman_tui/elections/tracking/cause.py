@@ -16,6 +16,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
+import msgspec
+
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import LONG_SILENCE_S
@@ -97,8 +99,7 @@ class ElectionEvidence:
     """How many of the polled nodes may have no vote, beyond ``voter_count``, without the member list saying which."""
 
 
-@dataclass(frozen=True, slots=True)
-class CauseDiagnosis:
+class CauseDiagnosis(msgspec.Struct, frozen=True):
     cause: ElectionCause
     evidence: str
 
@@ -106,8 +107,7 @@ class CauseDiagnosis:
 LEADER_REFUSED = CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections")
 
 
-@dataclass(frozen=True, slots=True)
-class Silence:
+class Silence(msgspec.Struct, frozen=True):
     """The time between two responses of a node."""
 
     since: float

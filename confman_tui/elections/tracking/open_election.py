@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from math import inf
 
+import msgspec
+
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
@@ -28,8 +30,7 @@ LEFT_WITHIN_S = 3.0
 """If the old leader is removed from the member list this soon after the election, it left on purpose."""
 
 
-@dataclass(frozen=True, slots=True)
-class ElectionStep:
+class ElectionStep(msgspec.Struct, frozen=True):
     """An election step, seen by a poll sent at ``at``. It may have happened up to ``uncertainty`` seconds earlier."""
 
     at: float

@@ -8,9 +8,10 @@ does not follow the leader meanwhile.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
+
+import msgspec
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Poll, PollKind
@@ -57,8 +58,7 @@ def _describe_seamless_change(terms: int) -> str:
     return "the old leader kept responding and followed its successor at once"
 
 
-@dataclass(frozen=True, slots=True)
-class _LeaderChange:
+class _LeaderChange(msgspec.Struct, frozen=True):
     """When the old leader last claimed to lead, and when any node last reported its term and first a higher one."""
 
     last_led_at: float

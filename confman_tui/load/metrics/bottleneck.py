@@ -7,7 +7,7 @@ by ``--workers``, and only if there is a free core for them. What the measuremen
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import msgspec
 
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.machine.cpu_use import FULL_SHARE, MIN_FREE_CORES, CpuUse
@@ -35,8 +35,7 @@ LOWER_RATE = "a lower --rate"
 WORKERS_ELSEWHERE = "workers on other machines (confman-tui worker)"
 
 
-@dataclass(frozen=True, slots=True)
-class GeneratorStrain:
+class GeneratorStrain(msgspec.Struct, frozen=True):
     """What the busiest load thread or worker got, and who else used the machine, as means over a period."""
 
     cpu: float

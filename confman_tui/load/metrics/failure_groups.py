@@ -7,6 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
+import msgspec
+
 from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.load.run_model.outcome import RunOutcome
@@ -15,8 +17,7 @@ from confman_tui.load.run_model.sample import SecondSample
 _CAUSES_WITHOUT_REPLY = (Cause.REFUSED, Cause.TIMEOUT, Cause.RESET)
 
 
-@dataclass(frozen=True, slots=True)
-class FailureGroup:
+class FailureGroup(msgspec.Struct, frozen=True):
     """Requests that failed in the same way. Older saved runs know neither their node nor their times."""
 
     cause: Cause

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+import msgspec
+
 from confman_tui.core.machine.cpu_use import CpuUse, MeanCpuUse
 from confman_tui.load.metrics.bottleneck import GeneratorStrain
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -14,8 +16,7 @@ _MIN_SAMPLE_S = 0.2
 """Shorter samples, at a run's end, are ignored: their CPU shares mostly reflect the clock's granularity."""
 
 
-@dataclass(frozen=True, slots=True)
-class MeanAndMax:
+class MeanAndMax(msgspec.Struct, frozen=True):
     """A gauge's time-weighted mean and its maximum over a run, without the warm-up."""
 
     mean: float

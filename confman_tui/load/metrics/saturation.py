@@ -21,6 +21,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
 
+import msgspec
+
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.machine.cpu_use import FULL_SHARE, CpuUse, MeanCpuUse
 from confman_tui.core.machine.local_limits import LocalLimit
@@ -122,21 +124,20 @@ _LOCAL_LIMIT_ADVICE = {
 }
 
 
-@dataclass(slots=True)
-class _SaturatedPeriod:
+class _SaturatedPeriod(msgspec.Struct):
     """Accumulates the seconds in which the generator was over a limit, of one period or of several."""
 
-    sums: defaultdict[str, float] = field(default_factory=partial(defaultdict, float))
+    sums: defaultdict[str, float] = msgspec.field(default_factory=partial(defaultdict, float))
     """Running sums by name. Each `GeneratorLimit` maps to the seconds spent over it. The others are weighted by time:
     ``LIMIT cpu`` and ``LIMIT wait`` are the CPU use and the wait for a core of the busiest thread or worker in those
     seconds. ``total lag`` adds up each second's longest event-loop lag."""
-    machine: MeanCpuUse = field(default_factory=MeanCpuUse)
+    machine: MeanCpuUse = msgspec.field(default_factory=MeanCpuUse)
     worst_worker: tuple[float, float] = (0.0, 0.0)
     """The busiest worker's CPU use in cores, and the share of time that it waited for a core."""
-    busy_workers: set[str] = field(default_factory=set)
+    busy_workers: set[str] = msgspec.field(default_factory=set)
     workers: int = 0
     worst_lag_s: float = 0.0
-    unsent_requests: Counter[LocalLimit] = field(default_factory=Counter)
+    unsent_requests: Counter[LocalLimit] = msgspec.field(default_factory=Counter)
     shares_process_with_tui: bool = False
 
     def add(self, sample: SecondSample, generator: GeneratorSample | None) -> None:

@@ -6,6 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
+import msgspec
+
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.percentiles import MedianAndTail, ShownPercentiles
 from confman_tui.load.run_model.failure_causes import Cause, ServerReply
@@ -220,8 +222,7 @@ class SecondSample(ShownPercentiles):
         return sum(self.failed.values())
 
 
-@dataclass(frozen=True, slots=True)
-class EngineHealth:
+class EngineHealth(msgspec.Struct, frozen=True):
     """The load engine's current state. While ``stopping``, a run only waits for its requests in flight."""
 
     running: bool = False

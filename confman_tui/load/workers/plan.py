@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+import msgspec
+
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_NO_CLUSTER, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.core.secret import NO_SECRET, Secret
@@ -71,8 +73,7 @@ class WorkerConfig:
     """A remote worker's own ``--system``. For safety, a worker never loads a plug-in file that the master names."""
 
 
-@dataclass(frozen=True, slots=True)
-class WaitProgress:
+class WaitProgress(msgspec.Struct, frozen=True):
     """``joined`` of ``expected`` workers have joined at ``address``; the wait times out in ``left_s`` seconds."""
 
     joined: int
@@ -81,8 +82,7 @@ class WaitProgress:
     left_s: float
 
 
-@dataclass(frozen=True, slots=True)
-class WorkerShare:
+class WorkerShare(msgspec.Struct, frozen=True):
     """The part of a run for worker ``name``, number ``index`` of ``count``; its users count from ``first_user``."""
 
     index: int

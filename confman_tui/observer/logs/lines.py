@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+
+import msgspec
 
 from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import (
@@ -23,8 +24,7 @@ _MAX_DECODED_BYTES = 8 * MAX_LINE_CHARS
 _MAX_UNFINISHED_BYTES = 64 * 1024
 
 
-@dataclass(frozen=True, slots=True)
-class UndatedLine:
+class UndatedLine(msgspec.Struct, frozen=True):
     text: str
     """Printable, without our secrets, and without a collector's prefix."""
     as_collected: str

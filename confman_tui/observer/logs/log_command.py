@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
-from dataclasses import dataclass
 from math import inf
+
+import msgspec
 
 from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine, PolledLeader
 from confman_tui.core.clock import Clock
@@ -32,8 +33,7 @@ _REPORTED_FAILURE = 2
 """A single end is normal, as when a node's container stops."""
 
 
-@dataclass(frozen=True, slots=True)
-class CommandTrouble:
+class CommandTrouble(msgspec.Struct, frozen=True):
     """Never has the command's output, which may hold secrets."""
 
     node: str

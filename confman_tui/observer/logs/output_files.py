@@ -5,9 +5,9 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 
+import msgspec
 import psutil
 
 from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine
@@ -22,8 +22,7 @@ _PROC = Path("/proc")
 _OTHER_WRITERS_SEARCH_INTERVAL_S = 30.0
 
 
-@dataclass(frozen=True, slots=True)
-class _Output:
+class _Output(msgspec.Struct, frozen=True):
     identity: FileIdentity
     link: Path
     """Leads to the file, on Linux even if it was deleted or is in a container's file system."""

@@ -21,6 +21,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+import msgspec
+
 from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine, PolledLeader
 from confman_tui.core.text.log_lines import whole_zones_s
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent
@@ -42,22 +44,19 @@ _LEAD_MEMORY_S = 60.0
 _MAX_UNCONFIRMED_LEADS = 200
 
 
-@dataclass(frozen=True, slots=True)
-class StatedTime:
+class StatedTime(msgspec.Struct, frozen=True):
     at: float
     step_s: float = 0.0
     """1 for a time in whole seconds: the line was logged up to that much later."""
 
 
-@dataclass(frozen=True, slots=True)
-class ArrivedLine:
+class ArrivedLine(msgspec.Struct, frozen=True):
     line: NodeLogLine
     """Dated by its arrival."""
     stated: StatedTime | None
 
 
-@dataclass(frozen=True, slots=True)
-class _Lead:
+class _Lead(msgspec.Struct, frozen=True):
     seconds: float
     step_s: float
     arrived_at: float

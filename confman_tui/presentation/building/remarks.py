@@ -4,8 +4,10 @@ its cause, and nothing else is. So a new check or reason needs no change here.""
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
+
+import msgspec
 
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
@@ -29,8 +31,7 @@ from confman_tui.wording.base import in_brackets
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
 
 
-@dataclass(frozen=True, slots=True)
-class RemarkContext:
+class RemarkContext(msgspec.Struct, frozen=True):
     """What findings are worded with."""
 
     names: NodeNames = NO_NAMES

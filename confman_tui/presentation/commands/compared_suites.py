@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+import msgspec
 
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.building.comparisons import overview_page
@@ -20,8 +22,7 @@ class NoComparableRunError(UsageError):
     pass
 
 
-@dataclass(frozen=True, slots=True)
-class ComparedSuites:
+class ComparedSuites(msgspec.Struct, frozen=True):
     comparisons: tuple[RunComparison, ...]
     problems: tuple[str, ...]
     """Why scenarios were left out."""

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 import sys
-from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 from typing import Any
+
+import msgspec
 
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.run_pages import scenarios_page, series_page
@@ -26,8 +27,7 @@ from confman_tui.storage.files.summary import json_document, read_summary
 _SUMMARY_SUFFIX = "_summary.json"
 
 
-@dataclass(frozen=True, slots=True)
-class FolderResults:
+class FolderResults(msgspec.Struct, frozen=True):
     results: tuple[ScenarioResult, ...]
     """Sorted by tier (the size of the seeded data set), then in the order in which the scenarios are listed."""
     cluster: dict[str, Any]

@@ -12,6 +12,8 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import inf
 
+import msgspec
+
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.elections.election import Election
@@ -46,8 +48,7 @@ class LaneSpan:
     end_s: float
 
 
-@dataclass(frozen=True, slots=True)
-class MarkSymbol:
+class MarkSymbol(msgspec.Struct, frozen=True):
     glyph: str
     label: str
     priority: int
@@ -77,8 +78,7 @@ def symbol_of(event: ElectionEvent) -> MarkSymbol | None:
     return MARK_SYMBOLS.get(event.kind)
 
 
-@dataclass(frozen=True, slots=True)
-class LaneMark:
+class LaneMark(msgspec.Struct, frozen=True):
     at_s: float
     kind: ElectionEventKind
     symbol: MarkSymbol
@@ -191,8 +191,7 @@ def _changes_from_events(election: Election, node: str, events: Sequence[Electio
         yield event.at_s, status.state
 
 
-@dataclass(slots=True)
-class _NodeStatus:
+class _NodeStatus(msgspec.Struct):
     role: LaneState
     silence: LaneState | None = None
     """`LaneState.DOWN` or `LaneState.UNRESPONSIVE`."""

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Literal
 
+import msgspec
+
 from confman_tui.core.text.numbers import format_elapsed as format_elapsed  # the renderers import nothing of `core`
 from confman_tui.core.text.numbers import milliseconds_label, rate_label
 
@@ -90,8 +92,7 @@ class Line:
     """The label at the line's end in the TUI, if ``name`` is too long for that."""
 
 
-@dataclass(frozen=True, slots=True)
-class Mark:
+class Mark(msgspec.Struct, frozen=True):
     """A labelled vertical line or, with ``end``, a shaded range. ``role`` is the key that selects its colour."""
 
     x: float
@@ -118,8 +119,7 @@ class Graph:
         return f"{self.title[:1].lower()}{self.title[1:]}{unit}"
 
 
-@dataclass(frozen=True, slots=True)
-class Span:
+class Span(msgspec.Struct, frozen=True):
     """A time interval drawn as a coloured bar in a swimlane."""
 
     start_s: float
@@ -130,16 +130,14 @@ class Span:
     tooltip: str
 
 
-@dataclass(frozen=True, slots=True)
-class Lane:
+class Lane(msgspec.Struct, frozen=True):
     """One swimlane: a named row of time intervals, such as the states of one node."""
 
     name: str
     spans: tuple[Span, ...]
 
 
-@dataclass(frozen=True, slots=True)
-class Swimlanes:
+class Swimlanes(msgspec.Struct, frozen=True):
     """Lanes below the event labels ``flags``, each (time, text, colour key). ``legend`` names the kinds of spans."""
 
     title: str
@@ -151,8 +149,7 @@ class Swimlanes:
     marks: Sequence[Mark] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class TimeGraphs:
+class TimeGraphs(msgspec.Struct, frozen=True):
     """A run's graphs and lanes on one time axis, and the values of their tooltips by field."""
 
     graphs: Sequence[tuple[Graph, int]]

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+import msgspec
+
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.silence import STALL_THRESHOLD_S
@@ -40,8 +42,7 @@ _USUAL_RAMP_S = 1.0
 """Throughput that is back this soon after the first write is not worth a note."""
 
 
-@dataclass(frozen=True, slots=True)
-class ElectionRow:
+class ElectionRow(msgspec.Struct, frozen=True):
     """An event as the cells of a list."""
 
     time: str

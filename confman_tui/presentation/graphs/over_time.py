@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from itertools import cycle
 from typing import TypeVar
+
+import msgspec
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.history.stream_records import StreamSample
@@ -87,8 +88,7 @@ def failure_lines(
     return {cause: Line(_CAUSE_ROLES[cause], CAUSE_TEXT[cause], bars[cause], "bars") for cause in bars if bars[cause]}
 
 
-@dataclass(frozen=True, slots=True)
-class StreamGraphDefinition:
+class StreamGraphDefinition(msgspec.Struct, frozen=True):
     """Defines the graph of watch events or of lease renewals."""
 
     title: str

@@ -5,10 +5,10 @@ the time in its ``data-t`` attribute."""
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
+import msgspec
 from markupsafe import Markup
 
 from confman_tui.presentation.graphs.graph import (
@@ -44,8 +44,7 @@ _BAND_LABELS = {
 }
 
 
-@dataclass(frozen=True, slots=True)
-class SvgChart:
+class SvgChart(msgspec.Struct, frozen=True):
     """A rendered chart with its title, its caption (``about``) and its legend."""
 
     title: str

@@ -7,13 +7,13 @@ import re
 import time
 from base64 import b64encode
 from collections.abc import Sequence
-from dataclasses import dataclass
 from functools import cache
 from hashlib import sha256
 from importlib import resources
 from typing import Any
 
 import jinja2
+import msgspec
 from markupsafe import Markup
 
 from confman_tui import __version__
@@ -27,8 +27,7 @@ from confman_tui.presentation.tables.terminal import COMMAND
 _ASSET_FOLDER = "page"
 
 
-@dataclass(frozen=True, slots=True)
-class RunSection:
+class RunSection(msgspec.Struct, frozen=True):
     """One run's section of the HTML page, with its HTML ``anchor`` and its rendered charts."""
 
     anchor: str

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Literal, TextIO
+
+import msgspec
 
 from confman_tui.core.text.cell_width import COMMAND as COMMAND
 from confman_tui.core.text.cell_width import cell_width as cell_width
@@ -25,8 +26,7 @@ _SGR_CODES: dict[Style, str] = {"good": "32", "bad": "1;31", "warn": "33", "dim"
 """Only the basic colours, which a terminal's theme adapts to its background."""
 
 
-@dataclass(frozen=True, slots=True)
-class Terminal:
+class Terminal(msgspec.Struct, frozen=True):
     width: int = MAX_TABLE_WIDTH
     colour: bool = False
 

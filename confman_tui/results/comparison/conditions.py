@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.disturbances import ClusterIncident, incidents_in
@@ -30,8 +31,7 @@ class Flaw(StrEnum):
     FEW_SUCCESSES = "few successes"
 
 
-@dataclass(frozen=True, slots=True)
-class RunConditions:
+class RunConditions(msgspec.Struct, frozen=True):
     reads_ok: int
     writes_ok: int
     flaw: Flaw | ClusterIncident | None = None
@@ -40,7 +40,7 @@ class RunConditions:
     read_role: ReadRole | None = None
     pacer: str = ""
     """What capped the throughput, such as think time."""
-    node_timings: NodeTimings = field(default_factory=dict)
+    node_timings: NodeTimings = msgspec.field(default_factory=dict)
     slowest_node_p50_us: int | None = None
     """None for a mix, in which the nodes get different kinds of requests."""
 

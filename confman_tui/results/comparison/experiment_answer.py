@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.core import errors
 from confman_tui.core.errors import Bottleneck, ExitReason, Reason, common_bottleneck
@@ -46,8 +47,7 @@ class AnswerKind(StrEnum):
 UNDECIDED = (AnswerKind.TOO_FEW, AnswerKind.NOT_COMPARED)
 
 
-@dataclass(frozen=True, slots=True)
-class SampleReason:
+class SampleReason(msgspec.Struct, frozen=True):
     """One kind of failure or warning among the samples."""
 
     code: int
@@ -60,8 +60,7 @@ class SampleReason:
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
 
 
-@dataclass(frozen=True, slots=True)
-class Answer:
+class Answer(msgspec.Struct, frozen=True):
     """What an experiment says about B against A."""
 
     kind: AnswerKind
@@ -72,8 +71,7 @@ class Answer:
     """The most severe failure, if the answer is that a side failed."""
 
 
-@dataclass(frozen=True, slots=True)
-class MetricOfLoad:
+class MetricOfLoad(msgspec.Struct, frozen=True):
     load: str
     compared: MetricComparison
 

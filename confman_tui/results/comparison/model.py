@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from enum import IntEnum, StrEnum, auto
 from typing import Literal
 
+import msgspec
+
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.conditions import RunConditions
 from confman_tui.results.manifest import Manifest
@@ -48,8 +50,7 @@ class Handicap(StrEnum):
     MORE_KEYS = "more_keys"
 
 
-@dataclass(frozen=True, slots=True)
-class SpeedRatio:
+class SpeedRatio(msgspec.Struct, frozen=True):
     """By what ``factor`` one side was slower, and what is ``needed`` for a verdict without a test."""
 
     factor: float

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from statistics import fmean, geometric_mean
+
+import msgspec
 
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, ExperimentSample, SideName
 from confman_tui.results.comparison.metrics import metrics_to_compare
@@ -24,8 +26,7 @@ from confman_tui.results.statistics.paired_test import MIN_PAIRS, PairedDifferen
 _MIN_PAIRS_TO_SHOW = 3
 
 
-@dataclass(frozen=True, slots=True)
-class _PairedValues:
+class _PairedValues(msgspec.Struct, frozen=True):
     """One metric of one load, with (A, B) for each pair; None where a side lacks it."""
 
     load: str

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from pathlib import Path
 from statistics import median
 from typing import Protocol
+
+import msgspec
 
 from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.text.numbers import plural_s
@@ -43,23 +45,22 @@ class SavedRun(Protocol):
     def series(self) -> RunSeries | None: ...
 
 
-@dataclass(slots=True)
-class PooledSamples:
+class PooledSamples(msgspec.Struct):
     """The samples collected from all old runs, or from all new runs, of a comparison."""
 
-    manifests: list[Manifest] = field(default_factory=list)
-    samples: list[Sample] = field(default_factory=list)
-    faults: set[str] = field(default_factory=set)
+    manifests: list[Manifest] = msgspec.field(default_factory=list)
+    samples: list[Sample] = msgspec.field(default_factory=list)
+    faults: set[str] = msgspec.field(default_factory=set)
     """The fault kinds that caused the elections; an empty string means no injected fault."""
-    faults_by_key: set[str] = field(default_factory=set)
+    faults_by_key: set[str] = msgspec.field(default_factory=set)
     """For each run, the faults that the user injected by key, such as ``kill``, or ``none``."""
-    load_changes: set[str] = field(default_factory=set)
-    latency_histograms: list[str] = field(default_factory=list)
-    p50_by_run_us: list[int] = field(default_factory=list)
-    p99_by_run_us: list[int] = field(default_factory=list)
+    load_changes: set[str] = msgspec.field(default_factory=set)
+    latency_histograms: list[str] = msgspec.field(default_factory=list)
+    p50_by_run_us: list[int] = msgspec.field(default_factory=list)
+    p99_by_run_us: list[int] = msgspec.field(default_factory=list)
     lost: int = 0
     """The number of acknowledged writes that were lost or diverged."""
-    notes: list[ComparisonNote] = field(default_factory=list)
+    notes: list[ComparisonNote] = msgspec.field(default_factory=list)
 
     @property
     def is_drill(self) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import msgspec
 
 from confman_tui.results.hunt.model import Hunt, HuntTrial, TrialSetup, Violation, ViolationKind
 
@@ -10,8 +10,7 @@ RARE_BELOW = 0.5
 """A command that fails in a smaller share of its runs is of less use than a longer one."""
 
 
-@dataclass(frozen=True, slots=True)
-class SeenViolation:
+class SeenViolation(msgspec.Struct, frozen=True):
     """One kind of violation, with a setup that has shown it."""
 
     hunt: Hunt

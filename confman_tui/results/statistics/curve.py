@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
 from enum import Enum, auto
 from itertools import pairwise
 from statistics import StatisticsError, linear_regression
+
+import msgspec
 
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.repeats import median_of, values_of
@@ -68,8 +69,7 @@ def _knee_index(distances: Sequence[float]) -> int | None:
     return best if distances[best] >= enough * (1 - 1e-9) else None
 
 
-@dataclass(frozen=True, slots=True)
-class LinearFit:
+class LinearFit(msgspec.Struct, frozen=True):
     slope: float
     intercept: float
     r_squared: float

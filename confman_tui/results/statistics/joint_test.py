@@ -25,12 +25,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from functools import lru_cache
 from itertools import chain, combinations, islice
 from operator import itemgetter
 from random import Random
 from typing import NamedTuple
+
+import msgspec
 
 ERROR_RATE = 0.05
 _MAX_EXHAUSTIVE_SPLITS = 6_500
@@ -47,8 +48,7 @@ _Group = tuple[int, ...]
 _SideSelector = Callable[[Sequence[float]], tuple[float, ...]]
 
 
-@dataclass(frozen=True, slots=True)
-class MetricSamples:
+class MetricSamples(msgspec.Struct, frozen=True):
     values: tuple[float | None, ...]
     """One value per run, the old runs first; None if a run lacks the metric."""
     min_change: float
@@ -57,8 +57,7 @@ class MetricSamples:
     weight: float = 1.0
 
 
-@dataclass(frozen=True, slots=True)
-class _CentredMetric:
+class _CentredMetric(msgspec.Struct, frozen=True):
     """A metric's values minus their mean (of logarithms if all are positive), summed per permutation group."""
 
     sum_per_group: list[float]

@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
 from functools import lru_cache
 from itertools import compress, count, product
 from random import Random
 from statistics import NormalDist, fmean, stdev
+
+import msgspec
 
 from confman_tui.results.statistics.joint_test import ERROR_RATE
 from confman_tui.results.statistics.two_samples import t_quantile, t_two_sided_p
@@ -32,8 +33,7 @@ _MAX_PAIRS_TO_SEARCH = 50
 """Beyond this, the number of pairs that a change needs comes from the normal distribution."""
 
 
-@dataclass(frozen=True, slots=True)
-class PairedDifferences:
+class PairedDifferences(msgspec.Struct, frozen=True):
     values: tuple[float | None, ...]
     """B minus A in each pair; None if a side lacks the metric."""
     weight: float = 1.0
@@ -44,8 +44,7 @@ class PairedDifferences:
         return [value for value in self.values if value is not None]
 
 
-@dataclass(frozen=True, slots=True)
-class PairedResult:
+class PairedResult(msgspec.Struct, frozen=True):
     """The test of one metric, in the unit of its differences."""
 
     mean: float

@@ -19,6 +19,8 @@ from functools import lru_cache
 from itertools import accumulate
 from statistics import NormalDist, fmean, median_high, variance
 
+import msgspec
+
 CONFIDENCE = 0.95
 _MAX_EXACT_VALUES = 50
 """The largest total sample size with an exact Mann-Whitney p-value; above it, the normal approximation is used."""
@@ -42,8 +44,7 @@ class Shift:
         return self.p <= 1 - CONFIDENCE + 1e-12 and (self.low > 0 or self.high < 0)
 
 
-@dataclass(frozen=True, slots=True)
-class MeanError:
+class MeanError(msgspec.Struct, frozen=True):
     """The standard ``error`` of a difference of two means, and its degrees of freedom."""
 
     error: float

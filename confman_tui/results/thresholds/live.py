@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
+
+import msgspec
 
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.election import Election
@@ -30,8 +32,7 @@ _MONOTONIC_AGGREGATIONS = frozenset({"count", "total", "max", *ELECTION_CAUSES})
 """Aggregations that only grow during a run, so a required minimum may still be reached later."""
 
 
-@dataclass(slots=True)
-class _WindowTally:
+class _WindowTally(msgspec.Struct):
     """Counts the complete sliding windows of one threshold that were checked, had no data, or failed."""
 
     checked: int = 0
@@ -67,13 +68,12 @@ class _WindowTally:
         return f"in {self.failed} of {self.checked} {windows}, first after {self.first_failure_s:.0f} s"
 
 
-@dataclass(slots=True)
-class _ThresholdTracker:
+class _ThresholdTracker(msgspec.Struct):
     threshold: Threshold
     requests: RequestWindow | None
     """The statistics of the selected requests; None if the threshold is not about requests."""
     latest_result: ThresholdOutcome
-    windows: _WindowTally = field(default_factory=_WindowTally)
+    windows: _WindowTally = msgspec.field(default_factory=_WindowTally)
     aborted: ThresholdOutcome | None = None
     """The result at the moment when the threshold aborted the run."""
     has_failed: bool = False

@@ -7,6 +7,8 @@ from dataclasses import dataclass, replace
 from enum import Enum, StrEnum
 from typing import TypeVar
 
+import msgspec
+
 from confman_tui.elections.election import ElectionCause
 from confman_tui.results.metrics import METRICS as RUN_METRICS
 from confman_tui.results.metrics import ROUND_METRICS, RunMetric
@@ -29,8 +31,7 @@ class RequestGroup(StrEnum):
     ALL = "all"
 
 
-@dataclass(frozen=True, slots=True)
-class NamedRequests:
+class NamedRequests(msgspec.Struct, frozen=True):
     """A locustfile's requests of one name, as in ``requests{name:login}``."""
 
     name: str

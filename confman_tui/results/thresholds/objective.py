@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+import msgspec
 
 from confman_tui.core.errors import Bottleneck, Reason, UsageError
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT, HIGH_CPU_WAIT, LOWER_RATE, REMEDIES, GeneratorStrain
@@ -24,8 +26,7 @@ _MAX_BUSY_CONNECTIONS_SHARE = 0.8
 """A trial has too few connections if its rate would keep more than this fraction of them busy without queueing."""
 
 
-@dataclass(frozen=True, slots=True)
-class CapacityObjective:
+class CapacityObjective(msgspec.Struct, frozen=True):
     """The thresholds that a rate must pass in a capacity search."""
 
     thresholds: tuple[Threshold, ...]

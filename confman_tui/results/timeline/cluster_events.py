@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+import msgspec
+
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
 from confman_tui.cluster.injected_fault import Fault
@@ -42,15 +44,13 @@ class HealthChanged:
     """The ``raised`` findings that this session has had before."""
 
 
-@dataclass(frozen=True, slots=True)
-class FactObserved:
+class FactObserved(msgspec.Struct, frozen=True):
     """A poll observed a change in the cluster. Each change is reported once."""
 
     fact: Fact
 
 
-@dataclass(frozen=True, slots=True)
-class WritesAcknowledged:
+class WritesAcknowledged(msgspec.Struct, frozen=True):
     """The load and probe writes acknowledged since the previous such event; emitted about 5 times a second."""
 
     counts: tuple[tuple[float, int], ...]
@@ -80,22 +80,19 @@ class WindowRevised:
     """False if reports that came late show that it was none."""
 
 
-@dataclass(frozen=True, slots=True)
-class TimeNotObserved:
+class TimeNotObserved(msgspec.Struct, frozen=True):
     """An interval without evidence has begun, or has ended. Its end replaces its beginning."""
 
     interval: Unobserved
 
 
-@dataclass(frozen=True, slots=True)
-class ClusterRestarted:
+class ClusterRestarted(msgspec.Struct, frozen=True):
     """Somebody else has restarted all nodes. Emitted again when the restart has settled."""
 
     restart: ClusterRestart
 
 
-@dataclass(frozen=True, slots=True)
-class FaultCaused:
+class FaultCaused(msgspec.Struct, frozen=True):
     """This program caused or ended a fault."""
 
     fault: Fault
@@ -138,22 +135,19 @@ class DowntimeDiagnosed:
     changes_causes: bool = True
 
 
-@dataclass(frozen=True, slots=True)
-class EvidenceRecorded:
+class EvidenceRecorded(msgspec.Struct, frozen=True):
     """The evidence that a diagnosis is a function of, for the saved run. It replaces any with the same origin."""
 
     evidence: RecordedEvidence
 
 
-@dataclass(frozen=True, slots=True)
-class ReturnMeasured:
+class ReturnMeasured(msgspec.Struct, frozen=True):
     """A node's recovery was measured, or the wait for it ended. Emitted again once its effect on writes is known."""
 
     returned: NodeRecovery
 
 
-@dataclass(frozen=True, slots=True)
-class StreamsSampled:
+class StreamsSampled(msgspec.Struct, frozen=True):
     """One second's metrics of the watch streams and leases in a run."""
 
     sample: StreamSample

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import StrEnum
+
+import msgspec
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import BY_OTHERS, Fault
@@ -34,8 +36,7 @@ class IncidentKind(StrEnum):
     """For example, writes stalled, the membership changed, or a fault command took effect."""
 
 
-@dataclass(frozen=True, slots=True)
-class Incident:
+class Incident(msgspec.Struct, frozen=True):
     """One entry in a run's timeline, such as a fault, an election or a recovery; ``at`` is in epoch seconds."""
 
     at: float

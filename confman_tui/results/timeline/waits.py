@@ -5,9 +5,10 @@ from __future__ import annotations
 from bisect import bisect_left, insort
 from collections import deque
 from copy import copy
-from dataclasses import dataclass
 from heapq import nlargest
 from typing import NamedTuple
+
+import msgspec
 
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted
@@ -24,8 +25,7 @@ _FROZEN_S = 1.0
 """With this much event-loop lag, the load generator itself stood still."""
 
 
-@dataclass(frozen=True, slots=True)
-class Stall:
+class Stall(msgspec.Struct, frozen=True):
     """A period in which a user had gone without a successful request for `STALL_THRESHOLD_S` or more."""
 
     start: float

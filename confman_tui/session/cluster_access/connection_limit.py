@@ -6,8 +6,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Sequence
-from dataclasses import dataclass
 from math import ceil
+
+import msgspec
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError, UsageError
@@ -23,8 +24,7 @@ LEADER_STALL_DURATION_S = 24.0
 STATUS_TIMEOUT_S = 2.0
 
 
-@dataclass(frozen=True, slots=True)
-class ConnectionLimit:
+class ConnectionLimit(msgspec.Struct, frozen=True):
     """The lowest limit of connections per client address among the nodes, and the setting that defines it."""
 
     connections: int

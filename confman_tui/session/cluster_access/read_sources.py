@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import msgspec
 
 from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.cluster.membership import RaftMember
@@ -10,8 +10,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode
 
 
-@dataclass(frozen=True, slots=True)
-class ReadBackSources:
+class ReadBackSources(msgspec.Struct, frozen=True):
     """The ``nodes`` to read from, those that are ``absent`` (down, cut off or behind), and the members that have no
     readable endpoint."""
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from random import Random
 
+import msgspec
 from msgspec.structs import replace
 
 from confman_tui.core.clock import now
@@ -36,8 +36,7 @@ MAX_RETAKES = 3
 _DISTURBED, _SIDE_CHANGED, _NOT_MEASURED = map(Reason, ("disturbed", "a side changed", "not measured"))
 
 
-@dataclass(frozen=True, slots=True)
-class ExperimentProgress:
+class ExperimentProgress(msgspec.Struct, frozen=True):
     """The state of an experiment at the start or the end of a sample, or at a notice."""
 
     result: ExperimentResult

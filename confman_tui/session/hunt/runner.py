@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from statistics import median
 
+import msgspec
 from msgspec.structs import replace
 
 from confman_tui.core.clock import Clock, now
@@ -33,8 +33,7 @@ from confman_tui.wording.of_runs import busy_machine_warning
 MAX_ERRORS_IN_A_ROW = 3
 
 
-@dataclass(frozen=True, slots=True)
-class HuntProgress:
+class HuntProgress(msgspec.Struct, frozen=True):
     """The state of a hunt at the start or the end of a trial."""
 
     result: HuntResult

@@ -8,6 +8,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+import msgspec
+
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.errors import EXIT_USAGE, ConfmanTuiError, Reason, UsageError
@@ -30,8 +32,7 @@ from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 
 
-@dataclass(frozen=True, slots=True)
-class Activity:
+class Activity(msgspec.Struct, frozen=True):
     """A long-running task of the session, such as a run or a drill. ``name`` is shown in messages. ``prepares_data``
     marks connecting, seeding and resetting, on which queued scenarios depend."""
 

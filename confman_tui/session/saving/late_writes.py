@@ -6,8 +6,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Protocol
+
+import msgspec
 
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.checks.examples.of_keys import late_phantom_example
@@ -55,8 +57,7 @@ class LateWritesHost(Protocol):
     def report_finding(self, finding: Finding) -> None: ...
 
 
-@dataclass(frozen=True, slots=True)
-class _VerifiedRun:
+class _VerifiedRun(msgspec.Struct, frozen=True):
     """What is needed to correct a run's result. Keeping the whole `ScenarioRun` would make a long session grow."""
 
     name: str

@@ -9,6 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, Protocol
 
+import msgspec
+
 from confman_tui.settings.faults.kinds import (
     POWER_CUT,
     POWER_CUT_IS_LOCAL_TEXT,
@@ -139,8 +141,7 @@ def can_relay(settings: FaultSettings) -> bool:
     return supports_relay(settings.launch_spec)
 
 
-@dataclass(frozen=True, slots=True)
-class CommandTarget:
+class CommandTarget(msgspec.Struct, frozen=True):
     """The node that a fault command is run for, with the values of the placeholders."""
 
     host: str
@@ -152,7 +153,7 @@ class CommandTarget:
     """What the node calls itself; on etcd, its numeric ID."""
     member: str = ""
     """The node's name in the cluster's member list; empty if that is not known."""
-    launch_values: Mapping[str, str] = field(default_factory=dict)
+    launch_values: Mapping[str, str] = msgspec.field(default_factory=dict)
     """A launched node's folder and named ports."""
 
 

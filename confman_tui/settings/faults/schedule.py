@@ -14,6 +14,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+import msgspec
+
 from confman_tui.core.text.encoding import decode_text
 from confman_tui.settings.faults.kinds import (
     ALL_FAULTS,
@@ -138,8 +140,7 @@ class FaultStep:
         return f"{what} {start}" if self.for_s is None else f"{what} {start} for {format_time(self.for_s)}"
 
 
-@dataclass(frozen=True, slots=True)
-class RandomFaults:
+class RandomFaults(msgspec.Struct, frozen=True):
     """A request for random faults (``random:6``), which `random_schedule` fulfils once the run's length is known."""
 
     count: int

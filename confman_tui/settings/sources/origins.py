@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
 
+import msgspec
+
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.command_table import CommandTraits
 from confman_tui.settings.options import BY_NAME, Settings
@@ -39,8 +41,7 @@ class Origin:
         return f"{self.where}: {name}" if self.rank is Rank.FILE else self.where
 
 
-@dataclass(slots=True)
-class SettingsDraft:
+class SettingsDraft(msgspec.Struct):
     """The settings while they are resolved: they may still contradict one another. The methods take a setting's
     ``name``, which is its flag without dashes."""
 

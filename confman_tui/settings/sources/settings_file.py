@@ -6,8 +6,9 @@ import os
 import re
 import stat
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from pathlib import Path
+
+import msgspec
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.encoding import decode_text
@@ -29,13 +30,12 @@ _LONG_DOTTED_KEY = re.compile(
 """tomllib needs quadratic time and memory for the parts of a key."""
 
 
-@dataclass(frozen=True, slots=True)
-class FileSettings:
-    texts: Mapping[str, str] = field(default_factory=dict)
+class FileSettings(msgspec.Struct, frozen=True):
+    texts: Mapping[str, str] = msgspec.field(default_factory=dict)
     """Each setting's value by name, as the text that would be typed after its flag."""
-    keys: Mapping[str, str] = field(default_factory=dict)
+    keys: Mapping[str, str] = msgspec.field(default_factory=dict)
     """The TUI's key bindings: comma-separated keys by action."""
-    contexts: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    contexts: Mapping[str, Mapping[str, str]] = msgspec.field(default_factory=dict)
     """The settings of each named cluster (``[contexts.NAME]``), in the form of `texts`."""
 
 

@@ -6,7 +6,6 @@ from __future__ import annotations
 import gzip
 import zlib
 from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Annotated
 
@@ -64,8 +63,7 @@ class _Header(_Version):
     stream_gaps: tuple[Period, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class SavedHistory:
+class SavedHistory(msgspec.Struct, frozen=True):
     history: RunHistory
     truncated: frozenset[str]
     """The key namespaces whose later operations were not saved, because of the file's size limit."""

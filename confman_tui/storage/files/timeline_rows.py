@@ -8,6 +8,8 @@ from functools import reduce
 from itertools import pairwise
 from pathlib import Path
 
+import msgspec
+
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.errors import Reason
 from confman_tui.load.run_model.failure_causes import Cause
@@ -62,8 +64,7 @@ def merge_rows(rows: Sequence[TimelineRow]) -> TimelineRow:
     )
 
 
-@dataclass(frozen=True, slots=True)
-class Timeline:
+class Timeline(msgspec.Struct, frozen=True):
     """The readable rows of a run's timeline file; ``skipped`` counts the invalid and out-of-order rows."""
 
     rows: tuple[TimelineRow, ...] = ()

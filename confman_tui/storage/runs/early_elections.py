@@ -5,10 +5,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from statistics import fmean
+
+import msgspec
 
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
@@ -36,18 +38,15 @@ from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 
 
-@dataclass(frozen=True, slots=True)
-class _SavedScrape:
+class _SavedScrape(msgspec.Struct, frozen=True):
     scrape: NodeScrape
 
 
-@dataclass(frozen=True, slots=True)
-class _SavedCpuUse:
+class _SavedCpuUse(msgspec.Struct, frozen=True):
     sample: GeneratorSample
 
 
-@dataclass(frozen=True, slots=True)
-class _Recorded:
+class _Recorded(msgspec.Struct, frozen=True):
     elections: ElectionSources
     outages: EarlyOutages
     cpu: list[GeneratorSample]

@@ -7,6 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TypeVar, get_args
 
+import msgspec
+
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -26,8 +28,7 @@ _MAX_SLICED_SECONDS = 1_000
 """The report of a longer run draws whole seconds."""
 
 
-@dataclass(frozen=True, slots=True)
-class _ReportedSecond:
+class _ReportedSecond(msgspec.Struct, frozen=True):
     """What a report needs of the session's event `SampleRecorded`."""
 
     sample: SlicedSecond

@@ -6,7 +6,7 @@ import contextlib
 import os
 import shutil
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -42,8 +42,7 @@ _MAX_CANDIDATES_SHOWN = 5
 _SCHEMA_OF_OLD_ANSWERS = 4
 
 
-@dataclass(frozen=True, slots=True)
-class StoredRun:
+class StoredRun(msgspec.Struct, frozen=True):
     """A saved run, whose files are read on demand. A damaged file raises ResultsError; an absent result is None."""
 
     manifest: Manifest
@@ -154,14 +153,13 @@ def _is_capacity_trial(step: Manifest, folder: Path) -> bool:
     return False
 
 
-@dataclass(slots=True)
-class RunStore:
+class RunStore(msgspec.Struct):
     """The saved runs under ``output_dir``. No file stays open, so other threads and processes can use the runs."""
 
     output_dir: Path
     problems: tuple[str, ...] = ()
     """One message for each damaged or duplicate run found by the latest listing; other runs are not affected."""
-    damaged: dict[str, str] = field(default_factory=dict)
+    damaged: dict[str, str] = msgspec.field(default_factory=dict)
     """The error message by run ID for each unreadable manifest. The messages are also in ``problems``."""
 
     @property

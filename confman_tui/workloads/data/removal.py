@@ -8,6 +8,8 @@ import contextlib
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 
+import msgspec
+
 from confman_tui.clients.client import OWNER_LOCK_NAMESPACES, ClusterClient
 from confman_tui.clients.errors import DeniedError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
@@ -41,8 +43,7 @@ REMOVAL_CHECK_TIMEOUT_S = 2.0
 _RETRY_S = 0.1
 
 
-@dataclass(frozen=True, slots=True)
-class UsedTier:
+class UsedTier(msgspec.Struct, frozen=True):
     """A tier (one of the benchmark's data sets) that another running program has claimed."""
 
     tier: str

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from typing import Generic, TypeVar
+
+import msgspec
 
 from confman_tui.clients import bounds
 from confman_tui.clients.client import ClusterClient
@@ -48,8 +49,7 @@ async def send_call(client: ClusterClient, node: str, call: Call[_T], max_respon
         return result
 
 
-@dataclass(frozen=True, slots=True)
-class CallAttempt(Generic[_T]):
+class CallAttempt(msgspec.Struct, Generic[_T], frozen=True):
     node: str
     start: float
     end: float

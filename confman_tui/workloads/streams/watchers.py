@@ -6,8 +6,9 @@ import asyncio
 from array import array
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
-from dataclasses import dataclass
 from itertools import count
+
+import msgspec
 
 from confman_tui.clients import bounds
 from confman_tui.clients.client import ClusterClient
@@ -36,8 +37,7 @@ def writes_per_s(watchers: int) -> float:
     return min(20.0, max(1.0, 200 / watchers))
 
 
-@dataclass(slots=True)
-class _Watcher:
+class _Watcher(msgspec.Struct):
     number: int
     home: str
     """The member that this watcher is assigned to; `node` is the member that it currently watches."""

@@ -1,7 +1,7 @@
 """Events as lines of JSON, and back."""
 
 from collections.abc import Mapping
-from dataclasses import fields, is_dataclass, replace
+from dataclasses import replace
 from typing import get_args
 
 import msgspec
@@ -11,6 +11,7 @@ from confman_tui.session.event_log.event_codec import EVENT_TYPES, EventCodec, E
 from confman_tui.session.events import Event, Level, NoticeGiven, SampleRecorded
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from tests.support.any_value import AnyValue
+from tests.support.model_values import field_names
 from tests.support.screen_story import START, drill, election_run, sample, saturated_run, stall
 
 CODEC = EventCodec()
@@ -29,8 +30,8 @@ def same(one, other):
         return set(one) == set(other) and all(same(one[key], other[key]) for key in one)
     if isinstance(one, tuple):
         return type(other) is type(one) and len(one) == len(other) and all(map(same, one, other))
-    if is_dataclass(one):
-        names = [field.name for field in fields(one) if field.name != "latencies"]
+    if all_names := field_names(type(one)):
+        names = [name for name in all_names if name != "latencies"]
         return type(one) is type(other) and all(same(getattr(one, name), getattr(other, name)) for name in names)
     return type(one) is type(other) and one == other
 

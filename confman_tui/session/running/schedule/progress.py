@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
 from math import inf
+
+import msgspec
 
 from confman_tui.cluster.states import ClusterView
 from confman_tui.faults.lifecycle import FaultCycle
@@ -12,8 +13,7 @@ from confman_tui.settings.faults.schedule import FaultStep
 from confman_tui.settings.faults.waits import WaitKind
 
 
-@dataclass(slots=True)
-class ActiveFault:
+class ActiveFault(msgspec.Struct):
     """A fault that the schedule has yet to undo. ``planned_end_s`` is an offset from the run's start, and infinite if
     the fault's end is not known in advance."""
 
@@ -52,12 +52,11 @@ class ActiveFault:
         return self.undo_immediately or (self.step.has_end and not needs_step)
 
 
-@dataclass(slots=True)
-class ScheduleProgress:
+class ScheduleProgress(msgspec.Struct):
     view_at_latest_step: ClusterView
     """The cluster just before the latest fault, or at the start; an election is a change from that."""
-    active: list[ActiveFault] = field(default_factory=list)
-    cycles_by_step: dict[int, Sequence[FaultCycle]] = field(default_factory=dict)
+    active: list[ActiveFault] = msgspec.field(default_factory=list)
+    cycles_by_step: dict[int, Sequence[FaultCycle]] = msgspec.field(default_factory=dict)
     """The faults of each step that is done, by its number; none for a step that was skipped or is no fault."""
 
     @property

@@ -27,8 +27,9 @@ inconclusive. With ``until election or 2s``, the follower is resumed at 3 s, and
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
 from math import ceil
+
+import msgspec
 
 from confman_tui.checks.progress.tracker import Hold, ProgressTracker
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND
@@ -45,8 +46,7 @@ _PAUSE_S = 2.0
 """A longer time between two looks was a pause of this program, which counts towards no limit."""
 
 
-@dataclass(frozen=True, slots=True)
-class MissedEvent:
+class MissedEvent(msgspec.Struct, frozen=True):
     """An event that was given up on."""
 
     why: str
