@@ -10,12 +10,14 @@ import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
+from tests.support.hosted_program import run_hosted
 from tests.support.pages import says_nothing_was_lost
 from tests.support.program import run
 from tests.support.tls_cluster import Authority
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
+RUN = ["--headless", "--scenario", "mixed-10u", "--rate", "20", "--duration", "4s"]
 
 
 class GuardedCluster(EtcdCluster):
@@ -29,6 +31,10 @@ class GuardedCluster(EtcdCluster):
     @property
     def urls(self):
         return tuple(url.replace("http:", "https:") for url in super().urls)
+
+    @property
+    def flags(self):
+        return ["--nodes", ",".join(self.urls), "--ca-file", str(self._authority.file)]
 
     def _etcd_flags(self, node):
         given = {"trusted-ca-file": self._authority.file, "cert-file": self.certificate, "key-file": self.certificate}
@@ -60,22 +66,30 @@ class GuardedCluster(EtcdCluster):
         assert self.post("enable")
 
 
-def test_a_user_with_a_certificate_may_measure_and_others_are_told_what_is_missing(tmp_path):
-    authority = Authority(tmp_path)
-    with GuardedCluster(authority) as cluster:
-        cluster.want_users()
-        flags = ["--headless", "--scenario", "mixed-10u", "--duration", "5s", "--nodes", ",".join(cluster.urls)]
-        trusted = [*flags, "--ca-file", str(authority.file)]
-        known = [*trusted, "--cert", str(cluster.certificate)]
-        done = run([*known, "--user", "bench"], tmp_path, CONFMAN_BENCH_PASSWORD="secret of bench")
-        assert done.returncode == 0, done.stderr
-        assert says_nothing_was_lost(done.stdout)
-        assert "requests failed" not in done.stdout, "although its token expired"
-        assert "secret of" not in done.stdout + done.stderr
-        for arguments, password, words in (
-            (trusted, "", "certificate"),
-            ([*known, "--user", "bench"], "another", "authentication failed"),
-        ):
-            refused = run(arguments, tmp_path, CONFMAN_BENCH_PASSWORD=password)
-            assert refused.returncode == 3, refused.stderr
-            assert words in refused.stderr.splitlines()[-1]
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with GuardedCluster(Authority(tmp_path_factory.mktemp("tls"))) as started:
+        started.want_users()
+        yield started
+
+
+def test_a_user_with_a_certificate_measures_although_tokens_expire_and_the_password_is_not_shown(cluster, tmp_path):
+    flags = [*cluster.flags, "--cert", str(cluster.certificate), "--user", "bench"]
+    done = run([*RUN, *flags], tmp_path, CONFMAN_BENCH_PASSWORD="secret of bench")
+    assert done.returncode == 0, done.stderr
+    assert says_nothing_was_lost(done.stdout)
+    assert "requests failed" not in done.stdout
+    assert "secret of" not in done.stdout + done.stderr
+
+
+def test_a_missing_certificate_is_named(cluster, tmp_path):
+    refused = run_hosted([*RUN, *cluster.flags], tmp_path)
+    assert refused.returncode == 3, refused.stderr
+    assert "certificate" in refused.stderr.splitlines()[-1]
+
+
+def test_a_wrong_password_is_named(cluster, tmp_path):
+    flags = [*cluster.flags, "--cert", str(cluster.certificate), "--user", "bench"]
+    refused = run_hosted([*RUN, *flags], tmp_path, CONFMAN_BENCH_PASSWORD="another")
+    assert refused.returncode == 3, refused.stderr
+    assert "authentication failed" in refused.stderr.splitlines()[-1]

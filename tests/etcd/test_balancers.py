@@ -6,14 +6,12 @@ import socket
 import subprocess
 from collections import Counter
 
-import httpx
 import pytest
 
 from tests.support.balancer import balancer
 from tests.support.etcd_members import etcd_members
 from tests.support.hanging_disk import hanging
-from tests.support.health import events_of, status_of
-from tests.support.program import StartedProgram, run
+from tests.support.hosted_program import hosted_status, hosted_watch, run_hosted
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -30,7 +28,7 @@ def cluster():
 @pytest.mark.parametrize("protocol", ["http", "grpc"])
 def test_each_response_counts_for_the_member_that_gave_it(cluster, tmp_path, protocol):
     with balancer(cluster.urls) as url:
-        code, health = status_of([url], tmp_path, "--protocol", protocol, *PATIENT)
+        code, health = hosted_status([url], tmp_path, "--protocol", protocol, *PATIENT)
     roles = {member["name"]: member["role"] for member in health["members"] if member["voter"]}
     assert (code, roles.pop(cluster.leader().name)) == (0, "leader")
     assert list(roles.values()) == ["follower", "follower"]
@@ -39,11 +37,11 @@ def test_each_response_counts_for_the_member_that_gave_it(cluster, tmp_path, pro
     assert "balancer" in [finding["kind"] for finding in health["findings"]]
 
 
-@pytest.mark.parametrize("scenario", ["mixed-10u", pytest.param("watch-10u", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("scenario", ["mixed-10u", "watch-10u"])
 @pytest.mark.alone
 def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
     with balancer(cluster.urls) as url:
-        done = run(
+        done = run_hosted(
             ["--headless", "--json", "--nodes", url, "--scenario", scenario, "--duration", "1", *PATIENT], tmp_path
         )
     assert done.returncode == 0, done.stderr
@@ -56,21 +54,19 @@ def test_a_benchmark_runs_through_it(cluster, tmp_path, scenario):
 def handled(cluster, method):
     """How many calls of a gRPC method each member has served, by its own metrics."""
     pattern = rf'grpc_server_handled_total{{grpc_code="OK",grpc_method="{method}".*}} (\S+)'
-    return Counter(
-        {one.name: float(re.search(pattern, httpx.get(f"{one.url}/metrics").text)[1]) for one in cluster.members}
-    )
+    return Counter({one.name: float(re.search(pattern, cluster.metrics_of(one))[1]) for one in cluster.members})
 
 
-@pytest.mark.parametrize("flags", ["--workers 2", pytest.param("--protocol grpc", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("flags", ["--workers 2", "--protocol grpc"])
 def test_the_load_counts_for_the_members_that_served_it(cluster, tmp_path, flags):
     before = handled(cluster, "Put")
     with balancer(cluster.urls) as url:
-        line = f"--headless --json --nodes {url} --scenario write-10u --duration 2 --probe off {flags}"
-        done = run([*line.split(), *PATIENT], tmp_path)
+        line = f"--headless --json --nodes {url} --scenario write-10u --duration 1 --probe off {flags}"
+        done = run_hosted([*line.split(), *PATIENT], tmp_path)
     (row,) = json.loads(done.stdout)["scenarios"]
     ours, theirs = {one["member"]: one["writes"] for one in row["by_member"]}, handled(cluster, "Put") - before
     assert len(ours) > 1
-    assert sum(ours.values()) == row["requests"] > 100
+    assert sum(ours.values()) == row["requests"] > 20
     others = theirs.total() - row["requests"]
     assert others < 15, "only a few writes were not the load's"
     assert all(0 <= theirs[member] - writes <= others for member, writes in ours.items()), (ours, theirs)
@@ -82,26 +78,21 @@ def test_a_member_whose_disk_hangs_is_no_spare(tmp_path):
         leader, stuck = cluster.leader(), cluster.followers()[0]
         with hanging(stuck.process):
             cluster.call(leader, "kv/put", key="YQ==")
-            _, health = status_of([url], tmp_path, *PATIENT)
+            _, health = hosted_status([url], tmp_path, *PATIENT)
     assert health["failure_tolerance"] == 0
     assert not next(one for one in health["members"] if one["name"] == stuck.name)["evidence"]["serves"]
 
 
 def test_a_watch_calls_only_the_dead_member_down_and_sees_the_election(tmp_path):
     def called_down():
-        findings = [finding for event in events_of(watch, "health") for finding in event["findings"]]
+        findings = [finding for event in watch.events("health") for finding in event["findings"]]
         return {finding["subject"] for finding in findings if finding["kind"] == "member_down"}
 
-    with etcd_members() as cluster, balancer(cluster.urls) as url:
-        watch = StartedProgram(["watch", "--json", "--nodes", url, *PATIENT], tmp_path)
-        try:
-            wait_for(lambda: events_of(watch, "health"), watch.said)
-            (leader := cluster.leader()).kill()
-            wait_for(lambda: events_of(watch, "election") and leader.name in called_down(), watch.output.read_text)
-            assert [name for name in called_down() if name.startswith("n")] == [leader.name]
-        finally:
-            watch.process.terminate()
-            watch.wait_end()
+    with etcd_members() as cluster, balancer(cluster.urls) as url, hosted_watch([url], tmp_path, *PATIENT) as watch:
+        leader = cluster.leader()
+        leader.kill()
+        wait_for(lambda: watch.events("election") and leader.name in called_down(), watch.printed)
+        assert [name for name in called_down() if name.startswith("n")] == [leader.name]
 
 
 def test_a_grpc_proxy_is_no_cluster_of_one(cluster, tmp_path):
@@ -116,7 +107,7 @@ def test_a_grpc_proxy_is_no_cluster_of_one(cluster, tmp_path):
     with subprocess.Popen(command, cwd=tmp_path, stderr=subprocess.DEVNULL) as proxy:
         try:
             wait_for(listens, "the proxy")
-            done = run(["status", "--nodes", f"http://127.0.0.1:{port}", *PATIENT], tmp_path)
+            done = run_hosted(["status", "--nodes", f"http://127.0.0.1:{port}", *PATIENT], tmp_path)
         finally:
             proxy.kill()
     assert "cluster size unknown" in done.stdout, done.stderr

@@ -9,7 +9,7 @@ import trustme
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
-from tests.support.program import run
+from tests.support.hosted_program import run_hosted
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
@@ -48,7 +48,7 @@ class TlsEtcd(EtcdCluster):
 @pytest.fixture(scope="module")
 def etcd(tmp_path_factory):
     with TlsEtcd(home := tmp_path_factory.mktemp("tls")) as cluster:
-        wait_for(lambda: run(["status", *cluster.flags(100, cluster.urls[:2])], home).returncode == 0)
+        wait_for(lambda: run_hosted(["status", *cluster.flags(100, cluster.urls[:2])], home).returncode == 0)
         yield cluster
 
 
@@ -57,24 +57,24 @@ def expiring(status):
 
 
 def test_what_expires_within_14_days_is_a_warning(etcd, tmp_path):
-    done = run(["status", "--json", *etcd.flags(3, etcd.urls[:2])], tmp_path)
+    done = run_hosted(["status", "--json", *etcd.flags(3, etcd.urls[:2])], tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
     soon = {"the client certificate", "the CA certificate", f"the certificate of {etcd.urls[1]}"}
     assert expiring(json.loads(done.stdout)) == soon
 
 
 def test_bad_endpoints_are_rows_of_the_status(etcd, tmp_path):
-    status = json.loads(run(["status", "--json", *etcd.flags(100, etcd.urls)], tmp_path).stdout)
+    status = json.loads(run_hosted(["status", "--json", *etcd.flags(100, etcd.urls)], tmp_path).stdout)
     errors = {member["endpoint"]: member["error"] for member in status["members"]}
     assert "expired" in errors.pop(etcd.urls[2])
     assert not any(errors.values())
     assert "the client certificate" not in expiring(status)
-    refused = run(["--headless", *etcd.flags(100, etcd.urls)], tmp_path)
+    refused = run_hosted(["--headless", *etcd.flags(100, etcd.urls)], tmp_path)
     assert (refused.returncode, "expired" in refused.stderr) == (3, True)
 
 
 def test_an_expired_client_certificate_is_named(etcd, tmp_path):
-    done = run(["status", *etcd.flags(-2, etcd.urls[:2])], tmp_path)
+    done = run_hosted(["status", *etcd.flags(-2, etcd.urls[:2])], tmp_path)
     assert done.returncode == 3
     assert "the client certificate has expired" in done.stderr
     assert "trusts" not in done.stderr

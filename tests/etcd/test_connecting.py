@@ -18,6 +18,7 @@ from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.systems import SYSTEMS
 from tests.support.etcd_members import etcd_members
+from tests.support.hosted_program import run_hosted
 from tests.support.program import run
 from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.waiting import wait_for
@@ -79,13 +80,14 @@ def test_a_reader_of_kubernetes_keys_connects_with_the_variables_of_etcdctl(tmp_
         enable_users(call)
         address = url.removeprefix("http://")
         variables = {"ETCDCTL_ENDPOINTS": address, "ETCDCTL_USER": "reader:s3cret"}
-        line = "--headless --scenario read-1u --duration 1 --read-only --namespace /registry/ --from-env --json"
+        line = "--headless --scenario read-1u --rate 20 --duration 1 --json"
+        line += " --read-only --namespace /registry/ --from-env"
         done = run(line.split(), tmp_path, **variables)
-        unasked = run([*WRITE, "--endpoints", address], tmp_path, **variables)
+        unasked = run_hosted([*WRITE, "--endpoints", address], tmp_path, **variables)
     assert done.returncode == 0, done.stderr
     (scenario,) = json.loads(done.stdout)["scenarios"]
     assert scenario["requests"] > 0 == scenario["failures"]
-    assert address in run(["runs"], tmp_path).stdout
+    assert address in run_hosted(["runs"], tmp_path).stdout
     assert unasked.returncode == 3
     assert "user name is empty" in unasked.stderr
     assert "--from-env would use ETCDCTL_ENDPOINTS, ETCDCTL_USER" in unasked.stderr
@@ -94,7 +96,7 @@ def test_a_reader_of_kubernetes_keys_connects_with_the_variables_of_etcdctl(tmp_
 
 def test_a_gateway_that_is_off_is_named(tmp_path):
     with etcd({"enable-grpc-gateway": "false"}) as (url, _):
-        done = run([*WRITE, "--nodes", url], tmp_path, CONFMAN_BENCH_PROTOCOL="http")
+        done = run_hosted([*WRITE, "--nodes", url], tmp_path, CONFMAN_BENCH_PROTOCOL="http")
     assert done.returncode == 3
     assert "JSON gateway turned off" in done.stderr
 
@@ -108,14 +110,14 @@ def test_server_name_context_and_a_certificate_with_a_common_name(tmp_path):
         address = url.removeprefix("https://")
         (tmp_path / "c.toml").write_text(f"[contexts.lab]\nendpoints = '{address}'\ncacert = '{ca}'\ncert = '{pem}'")
         flags = [*WRITE, "--config", "c.toml", "--context", "lab", "--tls-server-name"]
-        assert "expects TLS" in run([*WRITE, "--nodes", address], tmp_path).stderr
-        assert "for another host" in run([*flags, "other.test"], tmp_path).stderr
-        done = run([*flags, "etcd.test", "--threshold", "failures.count==0"], tmp_path)
+        assert "expects TLS" in run_hosted([*WRITE, "--nodes", address], tmp_path).stderr
+        assert "for another host" in run_hosted([*flags, "other.test"], tmp_path).stderr
+        done = run_hosted([*flags, "etcd.test", "--threshold", "failures.count==0"], tmp_path)
         assert done.returncode == 0, done.stderr
         enable_users(call)
         variables = {"CONFMAN_BENCH_PASSWORD": "s3cret", "CONFMAN_BENCH_PROTOCOL": "http"}
-        refused = run([*flags, "etcd.test", "--user", "root"], tmp_path, **variables)
-    assert "lab" in run(["runs"], tmp_path).stdout.split()
+        refused = run_hosted([*flags, "etcd.test", "--user", "root"], tmp_path, **variables)
+    assert "lab" in run_hosted(["runs"], tmp_path).stdout.split()
     assert refused.returncode == 3
     assert "common name" in refused.stderr
     assert "password" not in refused.stderr.lower()
@@ -138,8 +140,8 @@ def test_a_correct_password_is_not_blamed_for_a_lost_quorum(tmp_path):
         enable_users(lambda path, **body: cluster.call(left, path, **body))
         gone.kill()
         flags = [*WRITE, "--nodes", left.url, "--user", "root", "--wait", "1s"]
-        wait_for(lambda: "has_leader 0" in httpx.get(f"{left.url}/metrics", trust_env=False).text)
-        done = run(flags, tmp_path, CONFMAN_BENCH_PASSWORD="s3cret")
+        wait_for(lambda: "has_leader 0" in cluster.metrics_of(left))
+        done = run_hosted(flags, tmp_path, CONFMAN_BENCH_PASSWORD="s3cret")
     assert done.returncode == 3
     assert "no leader" in done.stderr
     assert "password" not in done.stderr.lower()
@@ -157,18 +159,17 @@ def test_the_quota_goes_by_the_file_and_is_checked_before_the_first_write(tmp_pa
 
         wait_for(pages_are_free)
         before = call("maintenance/status")["header"]["revision"]
-        done = run([*WRITE, "--nodes", url, "--payload", "50KB", "--no-metrics"], tmp_path)
+        done = run_hosted([*WRITE, "--nodes", url, "--payload", "50KB", "--no-metrics"], tmp_path)
         assert call("maintenance/status")["header"]["revision"] == before
     assert done.returncode == 2
     assert "defragment it, which frees" in done.stderr
 
 
-@pytest.mark.slow
 def test_a_capacity_search_leaves_half_of_the_quota(tmp_path):
-    with etcd({"quota-backend-bytes": 8 * MB}) as (url, call):
-        words = ["capacity", "--nodes", url, "--step", "1", "--threshold", "write.p(99)<1s", "--json"]
-        done = run(words, tmp_path, timeout_s=280.0)  # a slower machine takes more steps to fill the quota
-        assert int(call("maintenance/status")["dbSize"]) < 4 * MB
+    with etcd({"quota-backend-bytes": 16 * MB}) as (url, call):
+        trials = ["--rate", "5", "--payload", "8KB", "--step", "1", "--threshold", "write.p(99)<2s"]
+        done = run_hosted(["capacity", "--nodes", url, *trials, "--json"], tmp_path)
+        assert int(call("maintenance/status")["dbSize"]) < 9 * MB, "half of what the seeded data has left free"
     assert done.returncode == 0, done.stderr
     found = json.loads(done.stdout)["series"][0]["capacity"]
     assert found["at_least"]

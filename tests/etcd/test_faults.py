@@ -1,15 +1,13 @@
 """Faults by the user's commands on real etcd: each is confirmed, and none removes the quorum by accident."""
 
-import json
 import sys
 
 import pytest
 
-from tests.support import program
 from tests.support.etcd_members import etcd_members
 from tests.support.fault_runs import ROLLING, assert_rolled, document_of, use_recipe
+from tests.support.hosted_program import hosted_document, hosted_watch, run_hosted
 from tests.support.services import services, sshd
-from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
 
@@ -31,7 +29,7 @@ def scheduled(cluster, tmp_path):
     def run(schedule, seconds, code, kill, restart, wait="3"):
         flags = ["--headless", "--nodes", ",".join(cluster.urls), "--scenario", "write-1u", "--duration", str(seconds)]
         flags += ["--wait", wait, "--faults", schedule, "--kill-cmd", kill, "--restart-cmd", restart]
-        return document_of(flags, tmp_path, code)["scenarios"][0]
+        return hosted_document([*flags, "--yes"], tmp_path, code)["scenarios"][0]
 
     return run
 
@@ -61,36 +59,26 @@ def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
 
 @pytest.mark.parametrize(("how", "cause"), [("move", "transfer"), ("kill", "node_gone")])
 def test_a_watch_tells_a_transfer_from_a_crash(cluster, tmp_path, how, cause):
-    watch = program.StartedProgram(["watch", "--nodes", ",".join(cluster.urls), "--headless", "--json"], tmp_path)
-
-    def elections():
-        events = map(json.loads, watch.output.read_text().split("\n")[:-1])
-        return [event for event in events if event["event"] == "election"]
-
-    try:
-        wait_for(lambda: "leader_serving" in watch.output.read_text(), watch.output.read_text)
+    with hosted_watch(cluster.urls, tmp_path) as watch:
+        watch.wait_event("leader_serving")
         if how == "move":
             cluster.move_leader(cluster.followers()[0])
         else:
             cluster.leader().process.kill()
-        assert wait_for(elections, watch.said)[0]["cause"] == cause
-    finally:
-        watch.process.terminate()
-        watch.wait_end()
+        assert watch.wait_event("election")["cause"] == cause
 
 
 def test_a_drill_on_two_voters_and_a_learner_is_refused_before_any_write(tmp_path):
     with etcd_members(2, steady=True) as cluster:
         cluster.add_learner()
-        done = program.run(["drill", "--nodes", ",".join(cluster.urls), "--fault", "pause", "--allow-faults"], tmp_path)
+        done = run_hosted(["drill", "--nodes", ",".join(cluster.urls), "--fault", "pause", "--allow-faults"], tmp_path)
         assert (done.returncode, cluster.revision()) == (2, 1), done.stderr
         assert "has 2 and 1 without a vote" in done.stderr
 
 
-@pytest.mark.slow
 def test_a_schedule_works_from_one_endpoint_with_discovery(cluster, tmp_path):
     flags = ["--headless", "--scenario", "write-1u", "--duration", "3", "--nodes", cluster.urls[0], "--discover"]
-    document = document_of([*flags, "--allow-faults", "--faults", "pause node:3 @500ms for 1s"], tmp_path)
+    document = hosted_document([*flags, "--allow-faults", "--yes", "--faults", "pause node:3 @500ms for 1s"], tmp_path)
     pause, _ = document["scenarios"][0]["faults"]
     assert pause["node"] in cluster.urls[1:]
     assert pause["recovered_s"] > pause["effect_s"]
@@ -105,7 +93,7 @@ def test_faults_that_could_hit_the_wrong_node_or_the_quorum_are_refused_before_a
         ([*schedule, *same_host], "the same for several nodes: true 127.0.0.1"),
         ([*schedule[:-1], "pause node:1 @1s for 1s", "--nodes", ",".join(cluster.urls[:2])], "only 2 of 3 voters"),
     ):
-        done = program.run([*flags, "--allow-faults", "--yes"], tmp_path)
+        done = run_hosted([*flags, "--allow-faults", "--yes"], tmp_path)
         assert (done.returncode, cluster.revision()) == (2, 1), done.stderr
         assert words in done.stderr
 

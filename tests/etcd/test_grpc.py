@@ -19,8 +19,9 @@ from confman_tui.load.transport.grpc_client import GrpcClient
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.systems.interface import Access, HttpRequest
 from tests.support.etcd_members import STEADY_MS, etcd_members
+from tests.support.hosted_program import run_hosted
 from tests.support.needed_programs import skip_on_etcd_3_4
-from tests.support.program import SUITE, run
+from tests.support.program import SUITE
 from tests.support.server_ports import server_port
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -68,7 +69,7 @@ class Cluster(EtcdCluster):
 
     def document(self, line, home, codes=(0,), **variables):
         arguments = [*line.split(), "--json", "--nodes", ",".join(self.urls), *self.flags]
-        done = run(arguments, home, timeout_s=4 * DEADLINE_S, **variables)
+        done = run_hosted(arguments, home, **variables)
         assert done.returncode in codes, done.stderr
         return json.loads(done.stdout)
 
@@ -153,7 +154,7 @@ def test_a_timeout_is_indeterminate_only_if_the_write_was_sent():
 
 
 def test_scenarios_and_status_without_a_gateway(tmp_path):
-    flags = "--poll-timeout 2s --workers 1"
+    flags = "--rate 20 --poll-timeout 2s --workers 1"
     with running(3, {**NO_GATEWAY, "election-timeout": STEADY_MS[0]}, tmp_path) as cluster:
         rows = cluster.document(f"--headless --duration 1s {flags}", tmp_path)["scenarios"]
         status = cluster.document("status", tmp_path, codes=(0, 14))  # a slow disk makes it degraded
@@ -169,13 +170,15 @@ def test_a_user_is_known_by_certificate_or_by_tokens_that_expire(folder, tmp_pat
         cluster.enable_users()
         flags = "--duration 1s" if folder else "--duration 4s --protocol grpc --user root"
         variables = {} if folder else {"CONFMAN_BENCH_PASSWORD": "s3cret"}
-        (row,) = cluster.document(f"--headless --scenario mixed-10u {flags}", tmp_path, **variables)["scenarios"]
+        (row,) = cluster.document(f"--headless --scenario mixed-10u --rate 40 {flags}", tmp_path, **variables)[
+            "scenarios"
+        ]
     assert (row["protocol"], row["failures"], row["verification"]["lost"]) == ("grpc", 0, 0)
 
 
 def test_auto_keeps_the_gateway_for_the_default_scenarios_only(tmp_path):
     with running(1, {}) as cluster:
-        rows = cluster.document("--headless --scenario read-1u,cas-10u --duration 1s", tmp_path)["scenarios"]
+        rows = cluster.document("--headless --scenario read-1u,cas-10u --rate 20 --duration 1s", tmp_path)["scenarios"]
     assert [row["protocol"] for row in rows] == ["http", "grpc"]
 
 

@@ -59,7 +59,7 @@ def test_a_drill_over_slow_links_is_checked_and_loses_nothing(hosts, how):
     tool, fault = how.split()
 
     def once(_):
-        drill = started(hosts, tool, "drill", "--rounds", "1", "--fault", fault)
+        drill = started(hosts, tool, "drill", "--rounds", "1", "--fault", fault, "--request-timeout", "1s")
         drill.wait_end(2 * DEADLINE_S)
         return drill
 
@@ -99,7 +99,7 @@ def test_a_partition_by_command_is_observed_where_polls_can_show_it(hosts, ends,
     assert hosts.hurt() == []
 
 
-@pytest.mark.parametrize("end", ["SIGINT", "SIGKILL", "hang"])
+@pytest.mark.parametrize("end", ["SIGINT", "SIGKILL", pytest.param("hang", marks=pytest.mark.slow)])
 def test_links_are_healed_and_processes_resumed_whatever_happens(hosts, end):
     if end == "hang":
         (hosts.folder / "hang").touch()

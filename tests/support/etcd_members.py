@@ -71,6 +71,9 @@ class EtcdMembers:
 
         return wait_for(attempt, lambda: f"{path}: {(self._folder / f'{member.name}.log').read_text()[-600:]}")[0]
 
+    def metrics_of(self, member):
+        return self._http.get(f"{member.url}/metrics").text
+
     def id_of(self, member):
         return self.call(member, "maintenance/status")["header"]["member_id"]
 
