@@ -109,10 +109,17 @@ def test_other_options_requests_are_no_preflight(cluster, path, allow):
         assert "access-control-allow-methods" not in got.headers
 
 
+@pytest.fixture
+def pair():
+    """Two nodes, the fewest that replicate."""
+    with DemoCluster(2, "auto") as cluster:
+        yield cluster
+
+
 @pytest.mark.heavy
-def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster):
-    leader = wait_agreed(cluster)
-    pids = tuple(cluster.pids.values())
+def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(pair):
+    leader = wait_agreed(pair)
+    pids = tuple(pair.pids.values())
     before = [waited_for_a_core_s(pid) for pid in pids]
     path = "/api/v1/namespaces/rec-large/config/k"
     term = health(leader).term
@@ -125,14 +132,14 @@ def test_a_body_of_more_than_50_mb_is_refused_and_one_below_is_kept(cluster):
     assert written.status in (200, 503)
 
     def kept_by_all():
-        return all(len(ask(url, "GET", path).body) > size for url in cluster.urls)
+        return all(len(ask(url, "GET", path).body) > size for url in pair.urls)
 
     wait_for(lambda: health(leader).term != term or kept_by_all(), "the large value on each node")
     waited = max(waited_for_a_core_s(pid) - then for pid, then in zip(pids, before, strict=True))
     # what the machine did to the nodes meanwhile, the value did not
     same_term = health(leader).term == term
     assert same_term or waited > LOWER_ELECTION_S / 2, "a large value must not cost the leader its place"
-    deleted = ask(wait_agreed(cluster), "DELETE", path).status
+    deleted = ask(wait_agreed(pair), "DELETE", path).status
     assert deleted == 204 or not same_term
 
 

@@ -15,7 +15,8 @@ from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.demo_client import ask, health, wait_agreed
 from tests.support.demo_writers import Writers, lost
-from tests.support.program import HEADLESS_DEMO, run
+from tests.support.hosted_program import run_hosted
+from tests.support.program import HEADLESS_DEMO
 from tests.support.recording_nodes import view_of
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -44,16 +45,19 @@ def keys_at(url):
     return {row["key"] for row in ask(url, "GET", PATH).json}
 
 
+@pytest.fixture
+def folder(tmp_path):
+    """The folder of three nodes with 40 keys, in which the journal of node-2 is damaged."""
+    filled_folder(tmp_path / "kept")
+    damage(tmp_path / "kept" / "node-2" / "journal")
+    return tmp_path / "kept"
+
+
 @pytest.mark.slow
-def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tmp_path):
-    folder = tmp_path / "kept"
-    filled_folder(folder)
-    keys = {f"k{number}" for number in range(40)}
+def test_a_run_names_a_damaged_node_and_says_what_to_do(folder, tmp_path):
     damaged = folder / "node-2"
-    damage(damaged / "journal")
-    # As a person sees it: a run on that cluster, without a screen.
     run_on = [*HEADLESS_DEMO, "--scenario", "read-1u", "--duration", "0.5", "--wait", "20", "--demo-fsync"]
-    ended = run([*run_on, "--demo-data", str(folder)], tmp_path)
+    ended = run_hosted([*run_on, "--demo-data", str(folder)], tmp_path)
     line, finding = [line for line in ended.stderr.splitlines() if "journal is damaged" in line]
     assert finding.startswith("warning: read-1u: node-"), "the run's result names it too"
     assert f"{damaged / 'journal'} is damaged at byte" in line
@@ -62,6 +66,12 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
     assert "read-1u" in ended.stdout, ended.stderr
     assert "demo cluster with fsync" in " ".join(ended.stdout.split())
     assert "3 demo nodes, with fsync" in ended.stderr
+
+
+@pytest.mark.heavy
+def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(folder):
+    keys = {f"k{number}" for number in range(40)}
+    damaged = folder / "node-2"
     with DemoCluster(ports="auto", election_timeout_ms=FAST, data_dir=folder) as cluster:
         assert cluster.wait_ready(DEADLINE_S), "a majority is ready"
         away = cluster.urls[1]
@@ -75,6 +85,7 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
         wait_for(lambda: not cluster.alive(away), "it refuses again")
         (again,) = wait_for(cluster.take_ended, "it says why again")
         assert "journal is damaged" in again.explanation
+        assert f"remove the folder {damaged}" in again.explanation
         assert (again.node, again.short_reason) == (cluster.urls[1], "data damaged")
         shutil.rmtree(damaged)
         cluster.restart(away)
@@ -180,7 +191,7 @@ def test_a_folder_whose_lock_leads_elsewhere_is_refused(tmp_path):
 @pytest.mark.heavy
 @pytest.mark.parametrize("option", ["--demo-data", "--output-dir"])
 def test_a_path_that_is_too_long_is_one_sentence(tmp_path, option):
-    ended = run([*HEADLESS_DEMO, "--scenario", "read-1u", option, "d" * 300], tmp_path)
+    ended = run_hosted([*HEADLESS_DEMO, "--scenario", "read-1u", option, "d" * 300], tmp_path)
     lines = [line for line in ended.stderr.splitlines() if line.startswith("confman-tui: ")]
     assert len(lines) == 1, ended.stderr
     assert option in lines[0]

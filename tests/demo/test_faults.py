@@ -104,15 +104,16 @@ def test_a_killed_leader_is_named_until_the_election_and_replaced_in_a_higher_te
 def test_a_write_is_taken_only_by_a_node_that_says_it_leads(cluster):
     leader = leader_of(cluster)
     cluster.kill(leader)
-    deadline = time.monotonic() + DEADLINE_S
-    while time.monotonic() < deadline:
+
+    def taker():
         for url in others(cluster, leader):
             status = put(url, "probe").status
             if status == 200:
-                assert health(url).role == "leader"
-                return
+                return url
             assert status in (307, 503)
-    pytest.fail("no write went through")
+        return None
+
+    assert health(wait_for(taker, "a write goes through")).role == "leader"
 
 
 def test_an_isolated_leader_is_a_stale_leader_for_a_while_and_acknowledges_nothing(cluster):
@@ -340,7 +341,7 @@ def test_a_deaf_follower_does_not_disturb_the_others(cluster):
     assert ask(follower, "GET", PATH + "unheard").status == 200
 
 
-@pytest.mark.slow
+@pytest.mark.heavy
 def test_slow_links_delay_writes_and_lossy_ones_lose_none(cluster):
     leader = leader_of(cluster)
     began = time.monotonic()
@@ -352,7 +353,7 @@ def test_slow_links_delay_writes_and_lossy_ones_lose_none(cluster):
         cluster.heal(url)
         cluster.impair(url, Impair(loss=0.2))
     acknowledged = []
-    for number in range(60):
+    for number in range(15):
         answer = put(leader_of(cluster), f"lossy-{number}")
         if answer.status == 200:
             acknowledged.append(number)

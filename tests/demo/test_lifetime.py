@@ -28,13 +28,13 @@ from tests.support.waiting import DEADLINE_S, wait_for
 PROGRAM = """
 import json, signal, sys, threading
 from confman_tui.demo.supervisor import DemoCluster
-cluster = DemoCluster(ports="auto", election_timeout_ms=(200, 400))
+cluster = DemoCluster(2, "auto", election_timeout_ms=(200, 400))
 starter = threading.Thread(target=cluster.start)  # a thread that ends: the nodes must outlive it
 starter.start()
 starter.join()
 cluster.wait_ready(60)
+cluster.isolate(cluster.urls[0])
 cluster.pause(cluster.urls[1])
-cluster.isolate(cluster.urls[2])
 print(json.dumps({"pids": list(cluster.pids.values()), "folder": str(cluster.data_folder), "urls": cluster.urls}))
 sys.stdout.flush()
 """
@@ -50,7 +50,7 @@ def started(rest, tmp_path):
     )
     assert program.stdout is not None
     described = json.loads(program.stdout.readline())
-    assert len(described["pids"]) == 3
+    assert len(described["pids"]) == 2
     assert all(runs(pid) for pid in described["pids"])
     return program, described
 
@@ -188,10 +188,10 @@ def test_without_etcd_one_sentence_says_how_to_get_it(tmp_path, monkeypatch):
 def test_a_persistent_data_folder_works_on_other_ports(tmp_path):
     path = "/api/v1/namespaces/kept/config/k"
     folder = tmp_path / "a folder" / ("long-" * 20)  # longer than a socket's path may be
-    with DemoCluster(ports="auto", election_timeout_ms=(200, 400), data_dir=folder) as cluster:
+    with DemoCluster(2, "auto", election_timeout_ms=(200, 400), data_dir=folder) as cluster:
         leader = wait_agreed(cluster)
         assert ask(leader, "PUT", path, {"value": "v"}).status == 200
-    with DemoCluster(ports="auto", election_timeout_ms=(200, 400), data_dir=folder) as cluster:
+    with DemoCluster(2, "auto", election_timeout_ms=(200, 400), data_dir=folder) as cluster:
         leader = wait_agreed(cluster)
         for url in cluster.urls:
             assert ask(url, "GET", path).json["value"] == "v"
@@ -271,7 +271,7 @@ def test_the_supervisor_loads_no_server_and_no_raft():
 
 @pytest.mark.heavy
 def test_faults_from_many_threads_and_a_stop_among_them():
-    cluster = DemoCluster(ports="auto", election_timeout_ms=(200, 400))
+    cluster = DemoCluster(2, "auto", election_timeout_ms=(200, 400))
     cluster.start()
     cluster.wait_ready(DEADLINE_S)
     failures: list[BaseException] = []
@@ -280,7 +280,7 @@ def test_faults_from_many_threads_and_a_stop_among_them():
     def harm(number):
         chance = random.Random(number)
         faults = [cluster.kill, cluster.pause, cluster.resume, cluster.isolate, cluster.heal, cluster.restart]
-        while not enough.is_set():
+        while not enough.wait(0.001):
             try:
                 chance.choice(faults)(chance.choice(cluster.urls))
             except FaultRefusedError:

@@ -20,7 +20,7 @@ def write_s(url):
 
 def test_a_long_round_trip_delays_each_write_once_and_outlasts_a_heal():
     """It is also longer than a pre-vote's usual round."""
-    with DemoCluster(ports="auto", rtt_ms=150) as cluster:
+    with DemoCluster(2, "auto", rtt_ms=150) as cluster:
         wait_agreed(cluster)
         leader = leader_of(cluster)
         cluster.impair(leader, Impair(delay_s=0.01))
@@ -37,7 +37,7 @@ def test_partitioned_followers_serve_their_leader_but_cannot_replace_it():
         write_s(leader)
         cluster.kill(leader)
         until = time.monotonic() + 2  # two election timeouts
-        while time.monotonic() < until:
-            assert not find_leader(cluster)
+        wait_for(lambda: find_leader(cluster) or time.monotonic() > until, "time for an election")
+        assert not find_leader(cluster)
         cluster.heal(followers[0])
         wait_for(lambda: find_leader(cluster), "a leader after the heal")

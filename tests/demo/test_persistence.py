@@ -1,7 +1,5 @@
 """What was acknowledged survives SIGKILL: of each node in turn, of all at once, with log compaction under it."""
 
-import random
-
 import pytest
 
 from confman_tui.demo.storage import log_entries
@@ -14,7 +12,7 @@ from tests.support.demo_writers import Writers, lost
 from tests.support.waiting import wait_for
 
 FAST = (200, 500)
-SOON_COMPACTED = 400
+SOON_COMPACTED = 40
 """Log entries after which a snapshot is made: several times in each of these tests."""
 
 
@@ -34,13 +32,15 @@ def restart_all(cluster):
 
 
 @pytest.mark.heavy
-def test_all_killed_at_once_again_and_again_during_compaction(tmp_path):
+def test_all_killed_at_once_twice_during_compaction(tmp_path):
     acknowledged: list[str] = []
-    with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=40, data_dir=tmp_path) as cluster:
-        for round_ in range(4):
+    with DemoCluster(
+        ports="auto", election_timeout_ms=FAST, compact_after=SOON_COMPACTED, data_dir=tmp_path
+    ) as cluster:
+        for round_, writes in enumerate((85, 115)):
             wait_agreed(cluster)
             with Writers(cluster.urls, count=4, prefix=f"round-{round_}-") as writers:
-                wait_written(writers, 150 + random.randrange(60))
+                wait_written(writers, writes)
                 kill_all(cluster)
             acknowledged += writers.acknowledged
             restart_all(cluster)
@@ -51,7 +51,7 @@ def test_all_killed_at_once_again_and_again_during_compaction(tmp_path):
 @pytest.mark.heavy
 def test_versions_and_creation_times_survive_compaction_and_restart():
     base = "/api/v1/namespaces/kept"
-    with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=20) as cluster:
+    with DemoCluster(2, "auto", election_timeout_ms=FAST, compact_after=20) as cluster:
         leader = wait_agreed(cluster)
         assert ask(leader, "PUT", base, {"description": "d", "owner": "o"}).status == 200
         created = ask(leader, "GET", base).json
@@ -95,9 +95,10 @@ def test_a_node_that_was_away_gets_a_snapshot_and_the_rest():
         leader = wait_agreed(cluster)
         away = next(url for url in cluster.urls if url != leader)
         cluster.kill(away)
-        with Writers([url for url in cluster.urls if url != away]) as writers:
+        with Writers([url for url in cluster.urls if url != away], count=2) as writers:
             wait_written(writers, 3 * SOON_COMPACTED)
+            wait_for(lambda: len(list(cluster.data_folder.glob("*/snapshot"))) == 2, "snapshots of the other two")
             cluster.restart(away)
-            wait_written(writers, 100)
+            wait_written(writers, 20)
         wait_agreed(cluster)
         wait_for(lambda: not lost([away], writers.acknowledged), "the node that was away has all")

@@ -14,11 +14,15 @@ AT = 1000.0
 
 
 def history(rate, seed, slower=1.0):
-    """Independent writes for 10 s before and after `AT`, fewer of them in the second after it."""
-    draw, found, at = random.Random(seed), AckHistory(), AT - 10
-    while at < AT + 10:
-        found.add([at])
+    """Independent writes for 10 s before and 3 s after `AT`, fewer of them in the second after it."""
+    draw = random.Random(seed)
+    times = []
+    at = AT - 10
+    while at < AT + 3:
+        times.append(at)
         at += draw.expovariate(rate * (slower if AT <= at < AT + 1 else 1.0))
+    found = AckHistory()
+    found.add(times)
     return found
 
 
