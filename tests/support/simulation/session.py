@@ -25,6 +25,9 @@ from tests.support.simulation.connection import SimulatedConnection, SimulatedMo
 from tests.support.simulation.engine import SimulatedEngine
 from tests.support.simulation.loop import simulated_now
 
+ENVIRONMENT = {}
+"""The only variables that the settings of a simulated command come from."""
+
 
 def settings_of(line, cluster):
     """Return the settings of a headless command line. A `SimulatedCluster` is the demo cluster, and any other cluster
@@ -32,7 +35,7 @@ def settings_of(line, cluster):
     where = ["--demo"] if isinstance(cluster, SimulatedCluster) else ["--nodes", ",".join(cluster.urls)]
     parsed = parse([*shlex.split(line), *where])
     flags = {**parsed.flags, "headless": True} if parsed.command == BENCH else parsed.flags
-    resolved = resolve(parsed.command, flags, {}, arguments=parsed.words)
+    resolved = resolve(parsed.command, flags, ENVIRONMENT, arguments=parsed.words)
     cli.check_settings(resolved)
     return resolved.settings
 

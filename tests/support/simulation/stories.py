@@ -30,12 +30,17 @@ def simulated_story(folder, line, activity):
             finally:
                 await session.close()
 
+    return run_simulated(folder, run())
+
+
+def run_simulated(folder, main):
+    """Run the coroutine in a simulation of its own, as a fixture must whose result several tests share."""
     random.seed(0)
     with pytest.MonkeyPatch.context() as patch, asyncio.Runner(loop_factory=SimulatedLoop) as runner:
         # All simulated clusters have the same addresses, and so the same lock files.
         for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
             patch.setenv(f"XDG_{kind}", str(folder / kind.lower()))
-        return runner.run(run())
+        return runner.run(main)
 
 
 def split_after(story, kind, count):
