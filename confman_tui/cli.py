@@ -257,7 +257,8 @@ def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.tui.interactive import run_live_runner
 
         return run_live_runner(plan, make_demo)
-    from confman_tui.headless import run_experiment
+    with collector_paused():
+        from confman_tui.headless import run_experiment
 
     return run_experiment(plan, make_demo)
 
@@ -284,7 +285,8 @@ def _run_hunt(resolved: ResolvedSettings) -> int:
         from confman_tui.tui.interactive import run_live_runner
 
         return run_live_runner(plan, make_demo)
-    from confman_tui.headless import run_hunt
+    with collector_paused():
+        from confman_tui.headless import run_hunt
 
     return run_hunt(plan, make_demo)
 
@@ -320,6 +322,17 @@ def _show_manual(words: Sequence[str]) -> int:
 
 
 def _run_saved_runs_command(settings: Settings) -> int:
+    with collector_paused():
+        command = _import_saved_runs_command(settings)
+    text, code = command(settings)
+    write_result(text)
+    if settings.format is None and settings.output is not None and settings.output.suffix:
+        written = settings.traits.default_format_text
+        print(f"confman-tui: {settings.output} is {written}; --format chooses another format", file=sys.stderr)
+    return code
+
+
+def _import_saved_runs_command(settings: Settings) -> Callable[[Settings], tuple[str, int]]:
     command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
         from confman_tui.presentation.commands.saved_runs import run_runs as command
@@ -333,12 +346,7 @@ def _run_saved_runs_command(settings: Settings) -> int:
         from confman_tui.presentation.commands.compare import run_compare as command
     else:
         from confman_tui.tui.replay.export import run_export as command
-    text, code = command(settings)
-    write_result(text)
-    if settings.format is None and settings.output is not None and settings.output.suffix:
-        written = settings.traits.default_format_text
-        print(f"confman-tui: {settings.output} is {written}; --format chooses another format", file=sys.stderr)
-    return code
+    return command
 
 
 def _check_key_bindings(resolved: ResolvedSettings) -> None:

@@ -1,4 +1,6 @@
-"""The headless front end: runs each command on a session, and prints its events and its result."""
+"""The headless front end: runs each command on a session, and prints its events and its result.
+
+What only `ab` or `hunt` needs is imported in their functions, so that the other commands start sooner."""
 
 from __future__ import annotations
 
@@ -8,7 +10,7 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
@@ -23,14 +25,9 @@ from confman_tui.core.text.numbers import estimated_time
 from confman_tui.headless_status import run_status as run_status
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
-from confman_tui.presentation.building.comparisons import experiment_page
-from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.results.command import CommandResult, PartWithVerdict
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_text import sample_text
-from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.demo_start import MakeDemo
@@ -41,11 +38,6 @@ from confman_tui.session.event_printer import TOPIC_PREFIXES as TOPIC_PREFIXES
 from confman_tui.session.event_printer import WARMUP_LABEL as WARMUP_LABEL
 from confman_tui.session.event_printer import Printer as Printer
 from confman_tui.session.events import Event, NoticeGiven
-from confman_tui.session.experiment.fresh_run import StoppableRunner
-from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
-from confman_tui.session.hunt.plan import HuntPlan
-from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
 from confman_tui.session.line_printer import WarningsOnlyPrinter as WarningsOnlyPrinter
 from confman_tui.session.opening import connect, open_cluster
 from confman_tui.session.progress_bar import ProgressBar
@@ -61,12 +53,18 @@ from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
 from confman_tui.storage.files.drill_files import drill_document
-from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.series_files import series_document
 from confman_tui.storage.files.summary import json_document, with_verdict_of_command
 from confman_tui.storage.runs.command_findings import save_command_findings
-from confman_tui.wording.of_hunts import trial_line
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
+
+if TYPE_CHECKING:
+    from confman_tui.results.comparison.experiment import ExperimentResult
+    from confman_tui.results.hunt.result import HuntResult
+    from confman_tui.session.experiment.fresh_run import StoppableRunner
+    from confman_tui.session.experiment.plan import ExperimentPlan
+    from confman_tui.session.hunt.plan import HuntPlan
+
 
 _Result = TypeVar("_Result")
 
@@ -276,6 +274,9 @@ def run_drill(
 
 def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run ``confman-tui ab``, with a line for each sample. Raises UsageError or ClusterError if none can be taken."""
+    from confman_tui.results.comparison.experiment_text import sample_text
+    from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
+
     output = printer or Printer(sys.stderr)
     printed_samples = 0
 
@@ -297,6 +298,9 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
 
 def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run ``confman-tui hunt``, with a line for each trial. Raises UsageError or ClusterError if none can be run."""
+    from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
+    from confman_tui.wording.of_hunts import trial_line
+
     output = printer or Printer(sys.stderr)
     printed_trials = 0
 
@@ -339,10 +343,15 @@ def _run_until_signal(
 
 
 def report_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> CommandResult:
+    from confman_tui.presentation.building.comparisons import experiment_page
+
     return _report(plan, result, result.document(), experiment_page(result), printer)
 
 
 def report_hunt(plan: HuntPlan, result: HuntResult, printer: Printer) -> CommandResult:
+    from confman_tui.presentation.building.hunt_page import hunt_page
+    from confman_tui.storage.files.hunt_json import hunt_document
+
     return _report(plan, result, hunt_document(result), hunt_page(result), printer)
 
 

@@ -5,7 +5,10 @@ import re
 import subprocess
 import sys
 from collections import Counter
+from functools import cache
 from pathlib import Path
+
+import pytest
 
 from confman_tui.systems import SYSTEMS
 
@@ -16,23 +19,81 @@ BESIDE_THE_PACKAGE = {"consul", "etcd", "program", "real", "vault"}
 
 
 IMPORT = re.compile(r"\b(?:from|import) (tests\b[\w.]*|\.[\w.]*(?= import ))(?: import (\([^)]*|[\w, ]+))?")
+TOP_LEVEL_IMPORT = re.compile(r"^(?:import ([\w.]+)|from ([\w.]+) import (\([^)]*|.+))", re.MULTILINE)
 
 
-def test_a_headless_run_imports_no_tui_library():
+def modules_after(code: str) -> set[str]:
+    """Return what a new process has imported after the code. Our own modules are named without the package."""
+    program = f"import gc, os, sys; gc.disable(); {code}; print(*sys.modules, flush=True); os._exit(0)"
+    command = [sys.executable, "-c", program]
+    names = subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()
+    return {name.removeprefix("confman_tui.") for name in names}
+
+
+def imported_with(*modules: str) -> set[str]:
+    """Return what these modules import at their top level, directly or not. The source is only read, which is fast."""
+    found: set[str] = set()
+    pending = [f"confman_tui.{module}" for module in modules]
+    while pending:
+        name = pending.pop()
+        if name and name not in found:
+            found.add(name)
+            pending += [name.rpartition(".")[0], *top_level_imports(name)]
+    return {name.removeprefix("confman_tui.") for name in found}
+
+
+@cache
+def top_level_imports(module: str) -> list[str]:
+    """Return nothing for a library. ``from a import b`` gives ``a.b``, whether or not that is a module."""
+    path = PACKAGE.parent / module.replace(".", "/")
+    source = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
+    if not module.startswith("confman_tui") or not source.is_file():
+        return []
+    names = []
+    for plain, package, members in TOP_LEVEL_IMPORT.findall(source.read_text(encoding="utf-8")):
+        if plain:
+            names.append(plain)
+        else:
+            names += [package, *(f"{package}.{member}" for member in re.findall(r"\b[a-z]\w+", members))]
+    return names
+
+
+def test_a_headless_run_imports_no_tui_library_and_leaves_locust_for_later():
     """Importing the session must not bring the TUI's libraries in: CI machines may lack a terminal."""
-    heavy = ("textual", "plotext")
-    code = f"import sys, confman_tui.headless; print([m for m in {heavy} if m in sys.modules])"
-    out = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert out.stdout.strip() == "[]"
+    modules = modules_after("import confman_tui.cli, confman_tui.headless")
+    assert "session.opening" in modules
+    libraries = {"textual", "plotext", "locust", "gevent", "jinja2", "httpcore"}
+    of_other_commands = {"session.hunt.runner", "session.experiment.plan", "presentation.building.hunt_page"}
+    assert modules & (libraries | of_other_commands) == set()
 
 
-def test_status_imports_nothing_about_load_and_saved_runs():
-    code = "import sys, confman_tui.cli, confman_tui.headless_status; print(*sys.modules)"
-    modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
-    assert "confman_tui.cluster.health.tracker" in modules
-    ours = ("load", "results.model", "storage.runs", "wording", "session.events", "presentation.page")
-    unneeded = {"gevent", "httpcore", *(f"confman_tui.{name}" for name in ours)}
-    assert unneeded.intersection(modules) == set()
+def test_status_imports_nothing_about_load_elections_and_saved_runs():
+    modules = modules_after("import confman_tui.cli, confman_tui.headless_status")
+    assert "cluster.health.tracker" in modules
+    ours = {"load", "results.model", "storage.runs", "wording", "session.events", "presentation.page"}
+    ours |= {"elections.election", "elections.events", "faults.fault_log", "core.text.log_lines"}
+    assert modules & {"gevent", "httpcore", *ours} == set()
+
+
+@pytest.mark.parametrize(
+    ("module", "needed", "unneeded"),
+    [
+        ("__main__", "core.signals", {"cli", "settings", "dataclasses", "click"}),
+        ("presentation.commands.compare", "results.model", {"httpx", "prometheus_client", "asyncio", "session"}),
+        ("observer.process", "core.child_process.inside", {"observer.service", "asyncio"}),
+        ("observer.service", "httpx", {"settings", "results", "elections.election", "psutil"}),
+        ("observer.node_reader", "psutil", {"settings", "httpx", "asyncio"}),
+        ("faults.guard_process", "faults.guard", {"httpx"}),
+        ("demo.server.runner", "pysyncobj", {"settings", "httpx", "core.text.log_lines"}),
+        ("launch.links.relay", "asyncio", {"settings", "systems", "httpx"}),
+        ("load.workers.worker", "locust", {"httpx", "results", "session"}),
+        ("tui.charts.rendering.renderer", "msgspec", {"textual", "settings", "asyncio"}),
+    ],
+)
+def test_a_command_or_child_process_does_without_slow_imports(module: str, needed: str, unneeded: set[str]):
+    modules = imported_with(module)
+    assert needed in modules
+    assert modules & unneeded == set()
 
 
 def imported(path):

@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
-from confman_tui.checks.durability.node_reader import NodeReader
+from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.rules import WriteFate, expectation_of
-from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Operation
 from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Breach, Verification
+
+if TYPE_CHECKING:
+    from confman_tui.checks.durability.node_reader import NodeReader
+
 
 CHECK = "claim"
 KEYS_REMOVED = Reason("keys removed")

@@ -7,17 +7,21 @@ from collections.abc import Callable
 from dataclasses import replace
 from math import inf
 from threading import RLock
+from typing import TYPE_CHECKING
 
-from confman_tui.checks.stalled_writes import SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.write_stream import WriteActivity, WriteStream, take_all
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.core.silence import STALL_THRESHOLD_S
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import WRITES, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import PROBE_NAMESPACE
+
+if TYPE_CHECKING:
+    from confman_tui.checks.stalled_writes import SlowWrite
+
 
 _SERVED = frozenset((WriteOutcome.ACKNOWLEDGED, WriteOutcome.CONFLICT))
 """The outcomes that show that the cluster serves writes; a compare-and-swap conflict does so too."""

@@ -17,8 +17,8 @@ from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import NO_VALUE, READ_BACK, Kind, Operation
+from confman_tui.history.register import writer_of
 from confman_tui.history.statement import Statement
-from confman_tui.workloads.registers import writer_of
 
 CHECK = "values"
 _MAX_READS_IN_EVIDENCE = 5

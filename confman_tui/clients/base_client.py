@@ -16,12 +16,13 @@ from confman_tui.clients.errors import (
     UnreachableError,
 )
 from confman_tui.clients.exchange import OpenResponse, RequestSender
-from confman_tui.clients.http_failures import classify, printable_line
+from confman_tui.clients.http_failures import classify
 from confman_tui.clients.node_names import short_names
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import NodeResponse, error_of, unknown_system_error
 from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.plugin import Response
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.interface import (

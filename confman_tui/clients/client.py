@@ -23,16 +23,17 @@ from confman_tui.clients.errors import (
     UnreachableError,
     WriteAttempt,
 )
-from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify
 from confman_tui.clients.metrics.exposition import ExpositionError, gauge
 from confman_tui.clients.policy import RequestPolicy
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import NodeResponse, unknown_system_error
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
+from confman_tui.core.sizes import MAX_PAYLOAD
 from confman_tui.core.supervision import report_if_bug
-from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import (
+from confman_tui.core.text.untrusted import printable_line
+from confman_tui.core.tiers import (
     SHARED_NAMESPACES,
     TIERS,
     marks_namespace,
@@ -40,7 +41,7 @@ from confman_tui.settings.tiers import (
     owner_namespace,
     workload_namespaces,
 )
-from confman_tui.settings.values import MAX_PAYLOAD
+from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import (
     BATCH_BYTES,

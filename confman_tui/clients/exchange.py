@@ -16,7 +16,6 @@ import msgspec
 
 from confman_tui.clients import bounds
 from confman_tui.clients.errors import OversizedError, UnknownSystemError
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES, LightTransport
 from confman_tui.clients.login.sender import LoginSender
 from confman_tui.clients.policy import Credentials, NextAction, RequestPolicy
@@ -25,7 +24,8 @@ from confman_tui.clients.responses import NodeResponse, redirected_again_error, 
 from confman_tui.clients.throttle import Throttle, WhenThrottled, retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import now
-from confman_tui.settings.values import format_size
+from confman_tui.core.sizes import format_size
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.systems.interface import GRPC, Access, HttpRequest, Refusal, ResponseOutcome
 from confman_tui.systems.refusals import outcome_of
 

@@ -4,29 +4,20 @@ from __future__ import annotations
 
 import socket
 import ssl
-from collections.abc import Callable
 
 import httpx
 
 from confman_tui.clients.poll_kind import TIMED_OUT, PollKind
 from confman_tui.clients.tls import describe_tls_failure, requires_client_certificate
 from confman_tui.core.machine.local_limits import error_chain, local_limit_of
-from confman_tui.core.secret import hide
+from confman_tui.core.text.untrusted import printable_line
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
 """Statuses of a proxy that can't reach the node behind it."""
-_MAX_LINE_CHARS = 120
 
 
 class ClosedEarlyError(httpx.RemoteProtocolError):
     """The server closed the connection before its response was complete."""
-
-
-def printable_line(text: str, limit: int = _MAX_LINE_CHARS, hide_known: Callable[[str], str] = hide) -> str:
-    """Shorten untrusted text to one line without secrets or control characters."""
-    head = hide_known(text[: 4 * limit])
-    clean = " ".join("".join(char if char.isprintable() else " " for char in head).split())
-    return clean if len(clean) <= limit and len(text) <= 4 * limit else clean[: limit - 1] + "…"
 
 
 def classify(error: BaseException) -> tuple[PollKind, str]:

@@ -11,11 +11,11 @@ from typing import Any
 from confman_tui.clients import bounds
 from confman_tui.clients.client import BENCHMARK_NAMESPACES, ClusterClient
 from confman_tui.clients.errors import WriteAttempt
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES
 from confman_tui.clients.responses import NodeResponse
+from confman_tui.core.sizes import MAX_PAYLOAD
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.history.operation import Operation
-from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems.interface import Entry, HttpRequest, Namespace
 from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import PluginCallError

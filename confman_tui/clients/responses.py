@@ -16,9 +16,10 @@ from confman_tui.clients.errors import (
     ThrottledError,
     UnknownSystemError,
 )
-from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, printable_line
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, format_location
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.systems.interface import Meaning, Refusal, ResponseOutcome, System
 from confman_tui.systems.plugins.guard import PluginCallError
 

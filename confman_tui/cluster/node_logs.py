@@ -10,7 +10,7 @@ from heapq import merge
 
 import msgspec
 
-from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.core.node_log import LogLevel
 
 LOG_POLL_INTERVAL_S = 0.1
 _LINE_OVERHEAD_CHARS = 32

@@ -21,7 +21,7 @@ import httpx
 from confman_tui.clients.addresses import is_loopback, normalise
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.clients.exchange import compression_of, transport_for
-from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
+from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify
 from confman_tui.clients.login.poll_token import PollToken, Renewal
 from confman_tui.clients.login.sender import LoginSender
 from confman_tui.clients.poll_kind import TIMED_OUT
@@ -33,8 +33,9 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.silence import DEFAULT_POLL_S, DEFAULT_POLL_TIMEOUT_S, LATE_POLL_S
+from confman_tui.core.sizes import format_size
 from confman_tui.core.supervision import report_if_bug, reporting_unexpected
-from confman_tui.settings.values import format_size
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import (
     HTTP,

@@ -9,6 +9,7 @@ import os
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, allow_many_open_files, end_with_program
 from confman_tui.core.child_process.pipes import receive
+from confman_tui.core.importing import collector_paused
 from confman_tui.demo.node_contract import NodeOptions
 
 
@@ -22,7 +23,8 @@ def main() -> None:
     except EOFError:
         raise SystemExit(EXIT_ORPHANED) from None
 
-    from confman_tui.demo.server.runner import run
+    with collector_paused():
+        from confman_tui.demo.server.runner import run
 
     raise SystemExit(run(options))
 

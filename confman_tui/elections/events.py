@@ -8,7 +8,7 @@ from enum import StrEnum
 import msgspec
 
 from confman_tui.cluster.node_logs import LogSource
-from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.core.node_log import LogLevel
 
 BRIEF_SILENCE = "brief_silence"
 """The ``reason`` of `ElectionEventKind.BACK` for a node that had only missed a few polls."""

@@ -17,12 +17,12 @@ from time import monotonic
 from msgspec.structs import replace
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
 from confman_tui.core.supervision import reporting_unexpected
 from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S

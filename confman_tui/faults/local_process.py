@@ -14,9 +14,9 @@ import msgspec
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.core.machine.processes import PROCESS_ERRORS, identity_of, still_runs
 from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 
 WILDCARD_ADDRESSES = frozenset({"0.0.0.0", "::", ""})

@@ -65,3 +65,8 @@ def apply_to_register(state: int, operation: Operation) -> tuple[bool, int]:
     if operation.kind is Kind.CAS and operation.revision != state:
         return not operation.ok, state
     return True, operation.value
+
+
+def writer_of(key: str) -> str:
+    """Return what the keys of one `RegisterWorkload` share."""
+    return key.rpartition("-")[0]

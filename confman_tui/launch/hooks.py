@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.launch.commands import CommandRunner
 from confman_tui.launch.node_exit import exit_reason, log_tail
 from confman_tui.launch.node_process import NodeProcess

@@ -9,17 +9,9 @@ from pathlib import Path
 
 from confman_tui.core.machine import disk
 from confman_tui.core.machine.disk import DamagedError
+from confman_tui.core.node_log import LOG_FILE, LogLevel
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import (
-    LOG_FILE,
-    LogLevel,
-    is_exception,
-    is_stack_frame,
-    level_of,
-    message_of,
-    printable,
-    time_of,
-)
+from confman_tui.core.text.log_lines import is_exception, is_stack_frame, level_of, message_of, printable, time_of
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_DISK
 
 _LOG_TAIL_BYTES = 1024 * 1024

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from confman_tui.core.child_process.start import ChildProcess
-from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.launch.failures.shutdown import Shutdown
 from confman_tui.launch.node_exit import tells_of_taken_port
 

@@ -18,7 +18,7 @@ from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.machine import disk
 from confman_tui.core.machine.disk import DamagedError
-from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.faults.control import (
     CrashAtStartError,
     CrashPhase,

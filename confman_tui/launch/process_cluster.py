@@ -12,7 +12,7 @@ import psutil
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.faults.control import (
     FaultRefusedError,
 )

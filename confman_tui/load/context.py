@@ -23,6 +23,7 @@ from confman_tui.clients.tls import http2_context, make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import Secret
+from confman_tui.core.sizes import MAX_PAYLOAD
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.metrics.stalls import StallMeter
@@ -42,7 +43,7 @@ from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.user_numbers import UserNumbers
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
-from confman_tui.settings.values import MAX_PAYLOAD, quote_input
+from confman_tui.settings.values import quote_input
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import GRPC, HttpRequest, Meaning, ResponseOutcome

@@ -22,17 +22,9 @@ from gevent.hub import Waiter
 from confman_tui.core.clock import Clock, now
 from confman_tui.load.run_model.window import TIME_TOLERANCE_S
 from confman_tui.load.timer import HubTimer, make_timer
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
-MAX_DEFAULT_USERS = 256
 BACKLOG_GRACE_S = 0.01
 """A request that has been due for less than this long is about to begin, and does not count as backlog."""
-
-
-def default_open_loop_users(rate: float, scenario_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
-    """Return enough users to hold the rate even if every request times out (Little's law): at least the scenario's
-    users, and otherwise at most 256, so that a stall does not open thousands of connections."""
-    return max(scenario_users, min(MAX_DEFAULT_USERS, ceil(rate * max(request_timeout_s, REQUEST_TIMEOUT_S))))
 
 
 def _request_interval_s(rate: float) -> float:

@@ -128,9 +128,19 @@ class Observer:
 
     # -- start and stop
 
+    def start_process(self) -> None:
+        """Start the process, which does its imports and then waits for `start`. Raises ClusterError."""
+        self._spawned_at = self._clock()
+        try:
+            self._process = self._start_child(OBSERVER_MODULE, inherit=(self._write_times.descriptor,))
+        except OSError as error:
+            raise ObserverStartError(f"the polling process can't be started: {error.strerror}") from None
+
     async def start(self) -> None:
         """Start polling, but not the probe. Raises ClusterError if the process does not start in time."""
-        self._spawn()
+        if self._process is None:
+            self.start_process()
+        self._send_options()
         assert self._process_ended is not None
         waits = [start_task(event.wait()) for event in (self._polling_started, self._process_ended)]
         try:
@@ -146,20 +156,16 @@ class Observer:
             raise ObserverStartError(f"the polling process did not begin: {why}")
         self._began = True
 
-    def _spawn(self) -> None:
-        self._spawned_at = self._clock()
+    def _send_options(self) -> None:
+        process = self._process
+        assert process is not None
         # each process has its own keys: if two probes wrote the same key, one write would seem altered
         run_id = secrets.token_hex(3)
         self._run_ids.append(run_id)
         write_times = self._write_times.descriptor
         offset = self._clock() - time.monotonic()
         options = replace(self._options, run_id=run_id, clock_offset=offset, write_times=write_times)
-        try:
-            process = self._start_child(OBSERVER_MODULE, inherit=(write_times,))
-        except OSError as error:
-            raise ObserverStartError(f"the polling process can't be started: {error.strerror}") from None
         ended = self._process_ended = asyncio.Event()
-        self._process = process
         self._pipe = process.message_pipe(
             asyncio.get_running_loop(), ToProgram, self._on_message, lambda: self._on_process_ended(process, ended)
         )
@@ -180,10 +186,11 @@ class Observer:
         while True:
             await asyncio.sleep(max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - self._clock()))
             try:
-                self._spawn()
+                self.start_process()
                 break
             except ClusterError as error:
                 self._on_trouble(str(error))
+        self._send_options()
         self._send(SetWriteLogging(self._logging_writes, self._run_probe_s))
         if self._probing:
             self._send(StartProbe())

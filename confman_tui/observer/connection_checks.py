@@ -15,7 +15,7 @@ import httpx
 import msgspec
 
 from confman_tui.clients.exchange import transport_for
-from confman_tui.clients.http_failures import classify, printable_line
+from confman_tui.clients.http_failures import classify
 from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.clients.tls import why_files_unusable
 from confman_tui.cluster.polling import MAX_HANDSHAKE_ROUND_TRIPS, Poller
@@ -23,6 +23,7 @@ from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.core.supervision import report_if_bug
+from confman_tui.core.text.untrusted import printable_line
 
 INTERVAL_S: Final = 5.0
 RETRY_INTERVAL_S: Final = 2.0

@@ -13,7 +13,7 @@ import psutil
 from confman_tui.clients.addresses import host_of
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.machine.processes import PROCESS_ERRORS
-from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.core.node_log import LOG_FILE
 
 _MIN_CHILD_SEARCH_INTERVAL_S = 3.0
 _MAX_SEARCH_INTERVAL_S = 30.0

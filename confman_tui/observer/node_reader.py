@@ -17,8 +17,8 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.core.secret import Secret, remember
-from confman_tui.core.text.log_lines import LOG_FILE
 from confman_tui.elections.events import LoggedEvent, NewMessage
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.log_command import CommandTrouble

@@ -11,7 +11,7 @@ from typing import Any, cast
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import start_task
-from confman_tui.observer.process import ObserverService, report_crash
+from confman_tui.observer.service import ObserverService, report_crash
 
 Serve = Callable[[asyncio.Queue[Any], Callable[..., None]], Coroutine[Any, Any, None]]
 """Takes a queue of messages, which ends with None, and a function that sends messages back."""

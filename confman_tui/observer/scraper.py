@@ -23,8 +23,8 @@ from confman_tui.clients.throttle import retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, start_task
+from confman_tui.core.sizes import format_size
 from confman_tui.core.supervision import report_if_bug
-from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import Metrics
 from confman_tui.systems.members import MAX_MEMBERS
 

@@ -8,11 +8,11 @@ from functools import partial
 from operator import attrgetter
 
 from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_percentiles
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import milliseconds, rate, seconds, three_digits
 from confman_tui.results import lower_bounds
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, Unit
-from confman_tui.settings.values import format_size
 
 MIN_CHANGE = 0.01
 """Throughput or median latency must change by at least this fraction to be reported as better or worse."""

@@ -6,11 +6,11 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final
 
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import SeriesKind
 from confman_tui.results.verdict import State
-from confman_tui.settings.values import format_size
 
 SERIES_KINDS = ("series", "sweep")
 """The kinds of runs that have steps. A capacity search is a series."""

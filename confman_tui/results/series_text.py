@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from confman_tui.core.errors import common_bottleneck
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import milliseconds, name_list, plural_s, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Measure, RunSeries, SeriesKind, SeriesPoint
@@ -25,7 +26,6 @@ from confman_tui.results.statistics.curve import (
 from confman_tui.results.statistics.noise import difference, relative_margin_text
 from confman_tui.results.statistics.repeats import median_of, repetitions_of, values_of
 from confman_tui.results.thresholds.objective import fell_behind
-from confman_tui.settings.values import format_size
 
 
 def step_value_text(kind: SeriesKind, value: int) -> str:

@@ -157,8 +157,6 @@ async def _connect(session: Session, *, demo: bool) -> ClusterConnection:
     promises_fresh_reads, _ = read_promise(facts, found.access.consistency)
     if promises_fresh_reads and (facts.is_plugin or settings.as_trial) and settings.check_reads != "off":
         settings = session.settings = replace(settings, check_reads="strict")
-    if not settings.traits.only_monitors:
-        session.start_engine()
     names = chosen_node_names(settings, processes)
     session.chosen_names = NodeNames(names)
     session.node_names |= session.chosen_names
@@ -168,6 +166,10 @@ async def _connect(session: Session, *, demo: bool) -> ClusterConnection:
         settings, found, processes, session.engine, session.emit, session.stops, session.clock
     )
     _add_checks_between_runs(session, cluster)
+    if not settings.traits.only_monitors:
+        # The observer does its imports while we import Locust. It polls only afterwards, when our loop runs again.
+        cluster.monitor.observer.start_process()
+        session.start_engine()
     try:
         await cluster.start()
     except UnknownSystemError:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.sizes import format_size
+from confman_tui.core.tiers import TIERS
 from confman_tui.settings.options import Settings
-from confman_tui.settings.tiers import TIERS
-from confman_tui.settings.values import format_size
 
 MAX_UNCONFIRMED_BYTES = 2 * 1024**3
 """The max bytes that seeding may write per node without confirmation: four times the largest built-in data set."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from pathlib import PurePath
 
-from confman_tui.settings.values import KB, MB
+from confman_tui.core.sizes import KB, MB
 
 MAX_KEYS = 100_000
 MAX_LIST_SIZE = 500

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import Bottleneck
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import counted, format_span, name_list
 from confman_tui.results.hunt.coverage import dropped_bytes_in
 from confman_tui.results.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
@@ -10,7 +11,6 @@ from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.hunt.seen import SeenViolation
 from confman_tui.results.verdict import finding_label
 from confman_tui.settings.faults.patterns import ENDING, PATTERNS, RANDOM
-from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import OperationKind
 
 NO_VIOLATION = "no violation found"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from confman_tui.checks.data_location import DataInMemory, DiskFull
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import counted
 from confman_tui.faults.control import full_disk_text
 from confman_tui.faults.unsynced_report import (
@@ -18,7 +19,6 @@ from confman_tui.faults.unsynced_report import (
     UnsyncedDataNotDropped,
 )
 from confman_tui.results.reasons.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
-from confman_tui.settings.values import format_size
 from confman_tui.wording.base import Advice, NoteWording, Wording, nodes_text
 
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.sizes import format_size
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import CATALOGUE, PRESETS
-from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import (
     MAX_LISTED_VALUE_BYTES,
     MAX_SEEDED_BYTES,

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from itertools import accumulate
 from typing import TypeVar
 
-from confman_tui.settings.tiers import WorkloadNamespaces
+from confman_tui.core.tiers import WorkloadNamespaces
 from confman_tui.settings.workload import Distribution
 
 ZIPF_EXPONENT = 0.99

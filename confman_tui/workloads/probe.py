@@ -11,9 +11,9 @@ from confman_tui.clients.errors import WriteAttempt
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import sleep_or_until_set, start_task
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.operation import Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 MAX_IN_FLIGHT = 64
 HANGING_WRITE_GAP_S = 0.5

@@ -14,10 +14,10 @@ from confman_tui.cluster.states import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, start_task
+from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.register import INVALID_VALUE, READER, WRITER, RegisterPace
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 REQUEST_TIMEOUT_S = 2.0
 MAX_VALUE_BYTES = 256
@@ -25,11 +25,6 @@ MAX_VALUE_BYTES = 256
 
 def register_key(run_id: str, number: int) -> str:
     return f"register-{run_id}-{number}"
-
-
-def writer_of(key: str) -> str:
-    """Return what the keys of one `RegisterWorkload` share."""
-    return key.rpartition("-")[0]
 
 
 def register_value(run_id: str, value: int, max_bytes: int = MAX_VALUE_BYTES) -> str:

@@ -17,9 +17,9 @@ import psutil
 
 from confman_tui.clients.client import BENCHMARK_NAMESPACES, ClusterClient
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.launch.etcd import EtcdCluster
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import ETCD
 from confman_tui.systems.interface import Access
 from confman_tui.workloads.data.seeded_values import seeded_value

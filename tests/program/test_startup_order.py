@@ -1,5 +1,5 @@
-"""The session starts before the dashboard is imported, and Locust comes last. Nothing that the user does meanwhile is
-lost."""
+"""The session starts before the dashboard is imported, and Locust comes last, in a headless run too. Nothing that the
+user does meanwhile is lost."""
 
 import fcntl
 import re
@@ -31,12 +31,13 @@ sys.addaudithook(hold_import)
 from confman_tui.__main__ import main
 main()
 """
+HEADLESS_RUN = ["--headless", "--demo", "--demo-nodes", "1", "--demo-ports", "auto", "--scenario", "write-1u"]
 AFTER_LOCUSTS_SIGNAL_HANDLER = "confman_tui.load.users"
 
 
 @pytest.fixture
 def held_at(tmp_path):
-    """Start the dashboard, and hold its import of a module until `release`."""
+    """Start the program, and hold its import of a module until `release`."""
     home = tmp_path / "home"
     home.mkdir()
     started = []
@@ -71,6 +72,16 @@ def test_the_leader_is_shown_before_locust_is_imported(held_at):
     release(screen)
     screen.wait_shows("idle")
     assert screen.leave() == 0, screen.said()
+
+
+def test_a_headless_run_starts_its_node_and_the_observer_before_it_imports_locust(held_at):
+    screen = held_at("locust", HEADLESS_RUN)
+    assert screen.of_module("confman_tui.demo.node")
+    assert screen.of_module(OBSERVER_MODULE)
+    screen.process.send_signal(signal.SIGTERM)
+    release(screen)
+    assert screen.wait_end() == 130, screen.said()
+    assert not screen.shows("Traceback")
 
 
 def test_a_watch_never_imports_locust(tmp_path):

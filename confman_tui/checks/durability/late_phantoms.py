@@ -11,9 +11,10 @@ from contextlib import aclosing
 import msgspec
 from msgspec.structs import replace
 
+from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
 from confman_tui.checks.durability.rules import KeyState, broken_key, wrong_nodes
-from confman_tui.checks.durability.slices import KeySlice, iterate_cooperatively, slices_of
+from confman_tui.checks.durability.slices import iterate_cooperatively, slices_of
 from confman_tui.checks.examples.of_keys import ViolatingKey, writes_to_key_of
 from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.history.log import OperationLog

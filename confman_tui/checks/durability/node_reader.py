@@ -12,9 +12,9 @@ from functools import partial
 from itertools import count
 from typing import Protocol, TypeVar
 
+from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.patience import RETRY_DELAYS_S, CatchUpStatus, Patience
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE
-from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError, NotReplicatedError, RejectedError, UnreachableError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError

@@ -5,16 +5,15 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import AsyncGenerator, Callable, Collection, Iterable, Mapping
+from collections.abc import AsyncGenerator, Collection, Iterable, Mapping
 from itertools import chain
 from typing import TypeVar
 
-import msgspec
-
-from confman_tui.checks.durability.rules import KeyExpectation, expectation_of
+from confman_tui.checks.durability.key_slice import KeySlice
+from confman_tui.checks.durability.rules import expectation_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
-from confman_tui.history.write_outcome import WriteOutcome, value_digest
+from confman_tui.history.write_outcome import WriteOutcome
 
 MAX_SLICE_KEYS = 40_000
 """This many keys take some 40 MB. A larger namespace is split, and listed from the cluster again for each slice."""
@@ -32,32 +31,6 @@ async def iterate_cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]
         if number % ITEMS_PER_YIELD == 0:
             await asyncio.sleep(0)
         yield item
-
-
-class KeySlice(msgspec.Struct, frozen=True):
-    """Keys of one namespace that are read together, with their expected and their read values."""
-
-    namespace: str
-    namespace_key_count: int
-    """An estimate for the whole namespace, not only this slice."""
-    expectations: dict[str, KeyExpectation] = msgspec.field(default_factory=dict)
-    digests_by_node: dict[str, dict[str, int]] = msgspec.field(default_factory=dict)
-    """The digests (hashes) of the values last read, by node and key."""
-    errors: dict[str, dict[str, str]] = msgspec.field(default_factory=dict)
-    """The text of the latest error of each failed read, by key and node."""
-    digest_of: Callable[[str], int] = value_digest
-
-    def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
-        """Return, by node, the digest of the value that each of ``nodes`` returned for the key."""
-        return {node: self.digests_by_node[node][key] for node in nodes if key in self.digests_by_node.get(node, ())}
-
-    def mismatched_keys(self, node: str) -> list[str]:
-        """Return the keys for which the node returned an error, or something that the recorded writes don't allow."""
-        return [
-            key
-            for key, digest in self.digests_by_node.get(node, {}).items()
-            if self.expectations[key].violated_by(digest)
-        ]
 
 
 def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:

@@ -12,26 +12,21 @@ from dataclasses import replace
 from typing import Literal
 
 from confman_tui.checks.durability.evidence import Violations
+from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
 from confman_tui.checks.durability.patience import CatchUpStatus, Patience
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE, VerificationCounts
-from confman_tui.checks.durability.slices import (
-    MAX_SLICE_KEYS,
-    KeySlice,
-    iterate_cooperatively,
-    sample_writes,
-    slices_of,
-)
+from confman_tui.checks.durability.slices import MAX_SLICE_KEYS, iterate_cooperatively, sample_writes, slices_of
 from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import REREAD_S
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.text.numbers import counted
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 
 async def verify(

@@ -23,7 +23,8 @@ import msgspec
 from confman_tui.checks.examples.clues import FaultPeriod, fault_periods
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.core.text.log_lines import LogLevel, message_of
+from confman_tui.core.node_log import LogLevel
+from confman_tui.core.text.log_lines import message_of
 from confman_tui.elections.election import Election
 from confman_tui.history.example import Example, ExampleStep, StepKind, StepOutcome
 from confman_tui.history.finding import Finding

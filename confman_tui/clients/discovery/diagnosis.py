@@ -15,8 +15,8 @@ from typing import NamedTuple
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.bounds import MAX_METRICS_BYTES
 from confman_tui.clients.discovery.protocols import PEER_PORT_REQUEST, UNSUPPORTED_ETCD_VERSION
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.tls import TlsOptions, make_context, requires_client_certificate
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.systems import ETCD, SYSTEMS
 from confman_tui.systems.interface import HttpRequest, StatusError, System
 

@@ -12,8 +12,8 @@ from dataclasses import KW_ONLY, dataclass
 from enum import Enum, auto
 from typing import Any, Final
 
+from confman_tui.core.sizes import MB, format_size
 from confman_tui.core.text import numbers
-from confman_tui.settings.values import MB, format_size
 
 
 class MetricSource(Enum):

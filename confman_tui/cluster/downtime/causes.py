@@ -21,9 +21,9 @@ from confman_tui.cluster.downtime.parts import (
 )
 from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.states import HEALTHY_STATES, REFUSAL_STATES, ClusterView
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 
 _MAX_FAILURES = 2000
 _MAX_LEADER_CHANGES = 256

@@ -6,19 +6,8 @@ import contextlib
 import json
 import re
 from datetime import datetime
-from enum import IntEnum
 
-LOG_FILE = "node.log"
-"""The file in a local node's folder that gets its standard output and standard error."""
-
-
-class LogLevel(IntEnum):
-    DEBUG = 0
-    INFO = 1
-    WARNING = 2
-    ERROR = 3
-    FATAL = 4
-
+from confman_tui.core.node_log import LogLevel
 
 _LEVEL_BY_WORD = {
     **dict.fromkeys(("trace", "trac", "trce", "trc", "vrb", "debug", "debu", "dbg", "dbug"), LogLevel.DEBUG),

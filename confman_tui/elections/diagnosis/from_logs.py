@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from math import inf
 
+from confman_tui.core.node_log import LogLevel
 from confman_tui.core.silence import LONG_SILENCE_S
-from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind
 from confman_tui.elections.diagnosis.course import FAILED, SAME_MOMENT_S, Course

@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterator
 
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.core.text.log_lines import LogLevel, is_exception
+from confman_tui.core.node_log import LogLevel
+from confman_tui.core.text.log_lines import is_exception
 from confman_tui.elections.events import DISK_FULL, ElectionEventKind
 from confman_tui.elections.raft_logs.parser import LogParser, ParsedEvent
 

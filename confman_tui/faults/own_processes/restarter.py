@@ -8,13 +8,13 @@ from collections import deque
 from pathlib import Path
 from typing import NamedTuple
 
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.pipes import receive
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
 from confman_tui.core.machine.processes import exists, identity_of, still_runs
 from confman_tui.core.supervision import start_thread
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.local_process import accepts_connections
 from confman_tui.faults.own_processes.recording import check_startable, find_twin, record_start
 from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome, StartRecord

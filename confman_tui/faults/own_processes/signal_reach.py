@@ -21,8 +21,8 @@ from pathlib import Path
 
 import psutil
 
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.core.machine.processes import PROCESS_ERRORS, output_of_tool
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.settings.faults.kinds import FaultKind
 
 _SHELLS = frozenset({"sh", "ash", "bash", "csh", "dash", "fish", "ksh", "mksh", "nu", "tcsh", "zsh"})

@@ -11,8 +11,9 @@ from pathlib import Path
 
 import psutil
 
+from confman_tui.core.node_log import LogLevel
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import LogLevel, level_of, message_of
+from confman_tui.core.text.log_lines import level_of, message_of
 from confman_tui.launch.failures.orphans import adopt_orphans, reap_orphans
 from confman_tui.launch.node_exit import MAX_MESSAGE_CHARS, log_tail, short_exit_reason
 

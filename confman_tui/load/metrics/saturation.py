@@ -20,6 +20,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -29,8 +30,11 @@ from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.text.numbers import counted, per_cent
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT, LOWER_RATE, WORKERS_ELSEWHERE, GeneratorStrain
 from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
+
+if TYPE_CHECKING:
+    from confman_tui.load.run_model.plan import RunPlan
+
 
 LAG_LIMIT_S = 0.020
 """Delay of the load's event loop above which latencies describe this program rather than the cluster."""

@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
+from confman_tui.core.node_log import LogLevel
 from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import (
-    LogLevel,
     continues_message,
     is_exception,
     is_stack_frame,

@@ -7,8 +7,9 @@ from collections import Counter
 from collections.abc import Sequence
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.node_log import LogLevel
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import LogLevel, is_stack_frame, message_of
+from confman_tui.core.text.log_lines import is_stack_frame, message_of
 from confman_tui.elections.events import NewMessage, UnusualLine
 from confman_tui.elections.raft_logs.reader import MAX_EVENT_LINE_CHARS
 from confman_tui.systems.builtin.confman import FAILED_REQUEST_LOG_PATTERN

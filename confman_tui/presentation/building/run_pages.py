@@ -11,6 +11,7 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INTERRUPTED, Bottleneck, Reason
 from confman_tui.core.text.numbers import name_list, plural_s
 from confman_tui.core.text.shell_line import shell_line
+from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.history.finding import FindingStatus
 from confman_tui.load.metrics.bottleneck import REMEDIES
 from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
@@ -43,7 +44,6 @@ from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
-from confman_tui.settings.tiers import DEFAULT_TIER
 
 _BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
 

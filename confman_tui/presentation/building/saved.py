@@ -8,6 +8,7 @@ from dataclasses import replace
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.member_names import display_names
 from confman_tui.core.text.numbers import clock_time
+from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.elections.election import Election
 from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
@@ -37,7 +38,6 @@ from confman_tui.results.timeline.incident_text import Incident, IncidentKind, f
 from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
-from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.storage.runs.run_data import RunData
 
 

@@ -16,6 +16,7 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import (
     UNKNOWN_TEXT,
     clock_time,
@@ -25,7 +26,6 @@ from confman_tui.core.text.numbers import (
 )
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import node_display_name
-from confman_tui.settings.values import format_size
 
 HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
 SEVERITY_TONES: dict[Severity, Tone] = {

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import (
     UNKNOWN_TEXT,
     count,
@@ -39,7 +40,6 @@ from confman_tui.results.statistics.noise import relative_margin_text, shown_int
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.thresholds.text import threshold_glyph, threshold_state_text
 from confman_tui.settings.scenarios import Routing
-from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import OperationKind
 
 _USAGE_LABELS = {

@@ -26,22 +26,24 @@ from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import (
-    ClusterChanged,
     ClusterRestarted,
     DowntimeDiagnosed,
     ElectionEventsAdded,
     ElectionMeasured,
-    FactObserved,
     FaultCaused,
-    HealthChanged,
     ReturnMeasured,
     StreamsSampled,
+)
+from confman_tui.results.timeline.incident_text import saved_cause_text
+from confman_tui.results.timeline.observed_events import (
+    ClusterChanged,
+    FactObserved,
+    HealthChanged,
     TimeNotObserved,
     WindowClosed,
     WindowRevised,
     WritesAcknowledged,
 )
-from confman_tui.results.timeline.incident_text import saved_cause_text
 from confman_tui.results.timeline.roles import MAX_RECORDS, Roles, Track
 from confman_tui.results.timeline.waits import Period, WaitLog
 from confman_tui.results.timeline.watch_summary import WatchSummary

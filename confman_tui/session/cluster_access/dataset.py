@@ -13,6 +13,7 @@ from confman_tui.clients.key_by_key import KeyByKeyClient
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError
+from confman_tui.core.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, namespaces_of, workload_namespaces
 from confman_tui.history.operation import Operation
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
 from confman_tui.session.cluster_access.quota import StorageQuota
@@ -22,7 +23,6 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.progress_reporter import ProgressReporter
 from confman_tui.session.stops import Stops
 from confman_tui.settings import Settings
-from confman_tui.settings.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, namespaces_of, workload_namespaces
 from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding

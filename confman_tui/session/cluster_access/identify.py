@@ -16,12 +16,12 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.secret import NO_SECRET, Secret
+from confman_tui.core.sizes import format_size
 from confman_tui.session.cluster_access.connect_errors import reject_unusable_endpoints
 from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup, try_reads
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
-from confman_tui.settings.values.numbers import format_size
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
 from confman_tui.systems.cas import LimitsValues

@@ -9,11 +9,11 @@ from dataclasses import replace
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.errors import UsageError
+from confman_tui.core.tiers import SHARED_NAMESPACES, TIERS, is_of_tier, marks_namespace, owner_namespace
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import LeftoversFound, Level, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
-from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, is_of_tier, marks_namespace, owner_namespace
 from confman_tui.workloads.data import removal
 from confman_tui.workloads.data.claims import expired_owners
 from confman_tui.workloads.data.removal import DataInventory

@@ -11,9 +11,9 @@ from confman_tui.cluster.discovery import BALANCER_PROBES
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.event_loop import successes_of
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CLEAN
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Status, System
 from confman_tui.systems.plugins.adapter import PluginSystem

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.results.model import DrillEnded
-from confman_tui.results.timeline.cluster_events import WindowClosed, WindowRevised
+from confman_tui.results.timeline.observed_events import WindowClosed, WindowRevised
 from confman_tui.session.commands import RefusingSession
 from confman_tui.session.event_log.event_codec import EventLineError
 from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine

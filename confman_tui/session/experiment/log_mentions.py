@@ -7,8 +7,9 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import LOG_FILE, printable
+from confman_tui.core.text.log_lines import printable
 
 _MAX_LOG_BYTES = 4 * 1024 * 1024
 """Servers log their configuration when they start."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide_in_own_text
+from confman_tui.core.sizes import KB
 from confman_tui.core.text.numbers import estimated_time
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, MeasuredLoad, SideName
@@ -24,7 +25,6 @@ from confman_tui.settings.resolution import Flags
 from confman_tui.settings.scenarios import DRILL_NAME, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.setting import ENV_PREFIX, PROGRAM
 from confman_tui.settings.sources.origins import Rank
-from confman_tui.settings.values import KB
 
 DEMO_WARMUP_S = 2.0
 _START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0

@@ -35,12 +35,11 @@ from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, sta
 from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation, run_queue_wait_s
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.faults.fault_log import FaultLog
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import MembersRead, ObserverOptions
-from confman_tui.results.timeline.cluster_events import ClusterChanged, FactObserved, TimeNotObserved
+from confman_tui.results.timeline.observed_events import ClusterChanged, FactObserved, TimeNotObserved
 from confman_tui.session.monitor_events import Level, MetricsScraped, NoticeGiven, WatchModeChanged
 from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
@@ -49,6 +48,7 @@ from confman_tui.systems.plugins.adapter import reports_contacts
 from confman_tui.systems.signs import signs_of
 
 if TYPE_CHECKING:
+    from confman_tui.faults.fault_log import FaultLog
     from confman_tui.session.events import Sink
 
 

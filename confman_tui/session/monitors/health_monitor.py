@@ -11,7 +11,7 @@ from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
-from confman_tui.results.timeline.cluster_events import HealthChanged
+from confman_tui.results.timeline.observed_events import HealthChanged
 
 if TYPE_CHECKING:
     from confman_tui.session.events import Sink

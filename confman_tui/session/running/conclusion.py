@@ -25,6 +25,7 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.unobserved import Blindness, own_stalls_among
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
@@ -51,7 +52,6 @@ from confman_tui.session.saving.run_nodes import written_bytes_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 

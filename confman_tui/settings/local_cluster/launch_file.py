@@ -10,7 +10,7 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.core.node_log import LOG_FILE
 from confman_tui.settings import values
 from confman_tui.settings.local_cluster.shell_words import check_comments, split_command
 from confman_tui.settings.options import BY_NAME

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
+from confman_tui.core.tiers import DEFAULT_TIER, TIERS
 from confman_tui.settings import values
 from confman_tui.settings.command_table import BENCH_ONLY, BENCH_OR_SWEEP, CAPACITY, CLEAN, LOAD_COMMANDS
 from confman_tui.settings.setting import setting
-from confman_tui.settings.tiers import DEFAULT_TIER, TIERS
 
 _option = partial(setting, "data")
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, fields
 from functools import partial
 from typing import Any
 
+from confman_tui.core.sizes import KB
 from confman_tui.settings import values
 from confman_tui.settings.command_table import BENCH_OR_DRILL, BENCH_OR_SWEEP, CAPACITY, LOAD_COMMANDS
 from confman_tui.settings.payload_kinds import PayloadKind
@@ -65,7 +66,7 @@ class RunParameters:
         values.ascending_list_parser(values.parse_payload_size, "10,1KB,100KB,1MB"),
         "1KB",
         listed=True,
-        initial=values.KB,
+        initial=KB,
         saved=Saved("payload", "{:,} bytes"),
         editable=Editable("10, 1KB, 1MB: a series", "1KB", "payload_steps", values.format_exact_size),
     )

@@ -15,16 +15,12 @@ from confman_tui.settings.values.locations import (
     urls,
 )
 from confman_tui.settings.values.numbers import (
-    KB,
-    MAX_PAYLOAD,
     MAX_RATE,
     MAX_SWEEP_KEYS,
     MAX_USERS,
-    MB,
     MIN_RATE,
     ascending_list_parser,
     format_exact_size,
-    format_size,
     integer_parser,
     parse_number,
     parse_payload_size,
@@ -51,12 +47,9 @@ from confman_tui.settings.values.times import parse_past_time, probe_interval_pa
 
 __all__ = [
     "FALSE",
-    "KB",
-    "MAX_PAYLOAD",
     "MAX_RATE",
     "MAX_SWEEP_KEYS",
     "MAX_USERS",
-    "MB",
     "MIN_RATE",
     "OFF",
     "VerifyMode",
@@ -70,7 +63,6 @@ __all__ = [
     "election_timeout",
     "format_exact_size",
     "format_host_port",
-    "format_size",
     "integer_parser",
     "key_list",
     "namespace",

@@ -7,12 +7,9 @@ from collections.abc import Callable
 from decimal import Decimal
 from itertools import pairwise
 
+from confman_tui.core.sizes import KB, MAX_PAYLOAD, MB
 from confman_tui.settings.values.input_text import normalise_input, quote_input
 
-KB = 1024
-MB = 1024 * KB
-MAX_PAYLOAD = 50 * MB
-"""The max size in bytes of a value that Confman accepts."""
 MAX_USERS = 100_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
 """The limits of ``--rate``, in requests per second."""
@@ -110,14 +107,6 @@ def parse_payload_size(text: str) -> int:
     if not 1 <= size <= MAX_PAYLOAD:
         raise ValueError(f"{quote_input(text)} must be {allowed}")
     return int(size)
-
-
-def format_size(size: float) -> str:
-    """Format bytes as ``512 B``, ``1 KB`` or ``1.5 MB``."""
-    for name, factor in (("GB", 1024 * MB), ("MB", MB), ("KB", KB)):
-        if size >= factor:
-            return f"{size / factor:.1f}".removesuffix(".0") + f" {name}"
-    return f"{size:g} B"
 
 
 def format_exact_size(size: int) -> str:

@@ -28,7 +28,8 @@ from confman_tui.results.formatting import node_display_name
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.thresholds.objective import with_machine_of
-from confman_tui.results.timeline.cluster_events import ClusterChanged, FaultCaused, TimeNotObserved, WritesAcknowledged
+from confman_tui.results.timeline.cluster_events import FaultCaused
+from confman_tui.results.timeline.observed_events import ClusterChanged, TimeNotObserved, WritesAcknowledged
 from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
 from confman_tui.storage.files.event_lines import EventLines, LineDecoder
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log

@@ -9,11 +9,8 @@ from confman_tui.cluster.downtime.parts import DowntimeDivider, Failure
 from confman_tui.cluster.downtime.write_window import DowntimePart, WriteWindow
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.timeline.cluster_events import (
-    ClusterChanged,
-    FaultCaused,
-    WritesAcknowledged,
-)
+from confman_tui.results.timeline.cluster_events import FaultCaused
+from confman_tui.results.timeline.observed_events import ClusterChanged, WritesAcknowledged
 
 
 def lacks_parts(downtime: Outage | WriteWindow) -> bool:

@@ -11,7 +11,7 @@ import msgspec
 from confman_tui.clients.poll_kind import TIMED_OUT
 from confman_tui.cluster.health.findings import of_cluster, of_members, of_setup, of_unobserved
 from confman_tui.cluster.health.model import HealthFinding
-from confman_tui.results.timeline.cluster_events import HealthChanged
+from confman_tui.results.timeline.observed_events import HealthChanged
 from confman_tui.storage.files.event_lines import EventLineError, LineDecoder
 from confman_tui.storage.runs.early_health import WordedFinding, early_finding, with_timeouts_marked
 

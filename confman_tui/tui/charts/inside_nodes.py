@@ -7,7 +7,8 @@ from collections.abc import Iterable
 from functools import lru_cache
 
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.core.text.log_lines import LogLevel, message_of
+from confman_tui.core.node_log import LogLevel
+from confman_tui.core.text.log_lines import message_of
 
 LOG_MARK, LOG_ERROR = "•", "!"
 _TOPICS = (

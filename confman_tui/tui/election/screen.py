@@ -13,7 +13,7 @@ from textual.events import Key
 from textual.widgets import Static
 
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.core.node_log import LogLevel
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import EventSource
 from confman_tui.elections.text.explanation import is_only_stall

@@ -14,12 +14,12 @@ from confman_tui.checks.client_stall import ClientStall
 from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
+from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.suites import Suite
 from confman_tui.results.verdict import State
-from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.tui.text import clean, fit
 
 

@@ -11,7 +11,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from confman_tui.core.text import numbers
-from confman_tui.settings.tiers import TIERS, Tier
+from confman_tui.core.tiers import TIERS, Tier
 from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import clean

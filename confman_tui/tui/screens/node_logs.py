@@ -15,8 +15,9 @@ from textual.events import Click
 
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.node_log import LogLevel
 from confman_tui.core.text import numbers
-from confman_tui.core.text.log_lines import LogLevel, level_of, message_of
+from confman_tui.core.text.log_lines import level_of, message_of
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.sizes import format_size
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import two_decimals
 from confman_tui.elections.write_downtime import unproven_downtime
@@ -17,7 +18,6 @@ from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
 from confman_tui.results.statistics.drill_rounds import round_downtime, round_metrics
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import ScenarioStarted
-from confman_tui.settings.values import format_size
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.steps import ListedStep, StepColumn
 

@@ -12,9 +12,9 @@ from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.injected_fault import BY_OTHERS
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
+from confman_tui.core.sizes import MB, format_size
 from confman_tui.core.text import numbers
 from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, FaultKind, format_amount
-from confman_tui.settings.values import MB, format_size
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame

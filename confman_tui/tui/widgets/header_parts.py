@@ -14,8 +14,10 @@ from confman_tui.cluster.states import (
     ClusterView,
     NodeState,
 )
+from confman_tui.core.sizes import KB, format_size
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted, name_list
+from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT
 from confman_tui.load.metrics.saturation import GeneratorLimit, bottleneck_of_second, exceeded_limit
 from confman_tui.load.run_model.failure_causes import REFUSAL_CAUSES
@@ -25,8 +27,6 @@ from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.events import ConfigurationChanged, Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns
-from confman_tui.settings.tiers import DEFAULT_TIER
-from confman_tui.settings.values import KB, format_size
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key

@@ -18,10 +18,10 @@ from pathlib import Path
 from typing import Final
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.machine.processes import identity_of, started_at
-from confman_tui.settings.tiers import owner_namespace
+from confman_tui.core.text.untrusted import printable_line
+from confman_tui.core.tiers import owner_namespace
 from confman_tui.systems.interface import Entry
 
 RENEW_EVERY_S = 5.0

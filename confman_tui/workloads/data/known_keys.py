@@ -10,10 +10,10 @@ from operator import attrgetter
 
 from msgspec import structs
 
+from confman_tui.core.sizes import MB
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
-from confman_tui.settings.values import MB
 from confman_tui.workloads.data.seeded_values import seeded_value
 
 MAX_KEYS = 1000

@@ -23,14 +23,14 @@ from pathlib import Path
 from typing import Final
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.core.event_loop import start_task
+from confman_tui.core.text.untrusted import printable_line
+from confman_tui.core.tiers import case_collisions, owner_namespace
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
-from confman_tui.settings.tiers import case_collisions, owner_namespace
 from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner, expired_owners, list_claims

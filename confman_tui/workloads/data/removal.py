@@ -16,7 +16,7 @@ from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, Pr
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.text.numbers import counted
-from confman_tui.settings.tiers import (
+from confman_tui.core.tiers import (
     SHARED_NAMESPACES,
     TIERS,
     is_benchmark_namespace,

@@ -9,7 +9,7 @@ from functools import partial
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.settings.tiers import marks_namespace
+from confman_tui.core.tiers import marks_namespace
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner, list_claims
 

@@ -14,7 +14,7 @@ from confman_tui.clients.key_by_key import KeyByKeyClient
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.clients.responses import NodeResponse, error_of
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.settings.tiers import PROBE_NAMESPACE
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Entry, Meaning, message_line
 from confman_tui.workloads.data.lagging_reads import read_attempts

@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.core.errors import ClusterError
-from confman_tui.settings.tiers import Tier, namespaces_of
+from confman_tui.core.tiers import Tier, namespaces_of
 from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data.key_registry import Key
 from confman_tui.workloads.data.lagging_reads import read_attempts, wait_until_read_shows

@@ -13,8 +13,8 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.settings.tiers import PROBE_NAMESPACE
-from confman_tui.settings.values import format_size
+from confman_tui.core.sizes import format_size
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import Meaning, ResponseOutcome
 from confman_tui.systems.vitals import Vitals

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem
-from confman_tui.settings.values import format_size
+from confman_tui.core.sizes import format_size
 
 
 class MemberDown(HealthFinding, frozen=True, kw_only=True):

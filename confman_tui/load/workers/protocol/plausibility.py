@@ -11,6 +11,8 @@ from math import inf
 
 from locust.stats import bucket_response_time
 
+from confman_tui.core.sizes import MAX_PAYLOAD
+from confman_tui.core.tiers import is_benchmark_namespace
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.metrics.second_counts import (
     MAX_REQUESTS_PER_SECOND,
@@ -23,8 +25,7 @@ from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, safe_line
-from confman_tui.settings.tiers import is_benchmark_namespace
-from confman_tui.settings.values import MAX_PAYLOAD, MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
+from confman_tui.settings.values import MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, MAX_WARMUP_KEYS, WRITE_KINDS, OperationKind
 
 MAX_CLOCK_ERROR_S = 5.0

@@ -18,8 +18,8 @@ from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, start_task
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.workloads.probe import idle_key

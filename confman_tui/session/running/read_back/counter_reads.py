@@ -13,10 +13,11 @@ from collections.abc import Collection, Mapping
 from statistics import mode
 
 from confman_tui.checks.counters import expected_counts, parse_count
+from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.node_reader import NodeReader
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import NO_USABLE_RESPONSE, KeyExpectation, WriteFate
-from confman_tui.checks.durability.slices import KeySlice, iterate_cooperatively
+from confman_tui.checks.durability.slices import iterate_cooperatively
 from confman_tui.core.clock import Clock
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation

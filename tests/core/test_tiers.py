@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.settings.tiers import (
+from confman_tui.core.tiers import (
     TIERS,
     is_benchmark_namespace,
     is_of_tier,
