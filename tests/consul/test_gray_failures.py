@@ -2,17 +2,15 @@
 
 import json
 import shutil
-import uuid
 from contextlib import suppress
 from pathlib import Path
 
 import httpx
 import pytest
 
-from tests.support.consul import STEADY, consul_cluster
+from tests.support.consul import ACLS, AGENT_READ, STEADY, consul_cluster
 from tests.support.hanging_disk import hanging
-from tests.support.health import status_of
-from tests.support.program import run
+from tests.support.hosted_program import hosted_status, run_hosted
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -28,23 +26,14 @@ def test_a_hanging_disk(tmp_path, role, health):
         with hanging((leader if role == "leader" else cluster.followers()[0]).process):
             with suppress(httpx.TimeoutException):
                 cluster.http.put(f"{leader.url}/v1/kv/app", timeout=2)
-            code, status = status_of(cluster.urls, tmp_path)
+            code, status = hosted_status(cluster.urls, tmp_path)
     assert (code, status["health"], status["failure_tolerance"]) == (14, health, 0), status["findings"]
 
 
 def test_voters_are_counted_without_the_permission_to_list_them(tmp_path):
-    root = str(uuid.uuid4())
-    acl = {"enabled": True, "default_policy": "deny", "tokens": {"master": root}}
-    with consul_cluster(config={**STEADY, "acl": acl}, token=root) as cluster:
-        leader, follower = cluster.leader().url, cluster.followers()[0].url
-
-        def create(kind, **body):
-            return cluster.http.put(f"{leader}/v1/acl/{kind}", json=body)
-
-        create("policy", Name="agent", Rules='agent_prefix "" { policy = "read" }').raise_for_status()
-        token = create("token", Policies=[{"Name": "agent"}]).json()["SecretID"]
-        wait_for(lambda: cluster.http.get(f"{follower}/v1/agent/self", headers={"X-Consul-Token": token}).is_success)
-        done = run(["status", "--nodes", f"{leader},{follower}"], tmp_path, CONFMAN_BENCH_API_KEY=token)
+    with consul_cluster(config={**STEADY, **ACLS}) as cluster:
+        nodes = f"{cluster.leader().url},{cluster.followers()[0].url}"
+        done = run_hosted(["status", "--nodes", nodes], tmp_path, CONFMAN_BENCH_API_KEY=cluster.new_token(AGENT_READ))
     assert done.stdout.startswith("healthy: 2 of 3 voters up, 1 not observed"), done.stdout + done.stderr
 
 
@@ -71,5 +60,5 @@ def test_a_server_recovered_alone_contradicts_the_one_left_without_a_quorum(tmp_
 
         wait_for(serves)
         wait_for(lambda: cluster.http.get(f"{left.url}/v1/status/leader").json() == "")
-        code, status = status_of(cluster.urls, tmp_path)
+        code, status = hosted_status(cluster.urls, tmp_path)
     assert (code, status["findings"][0]["kind"]) == (14, "members_disagree"), json.dumps(status)

@@ -4,19 +4,18 @@ import pytest
 
 from tests.support.balancer import balancer
 from tests.support.consul import STEADY, consul_cluster
-from tests.support.health import events_of, status_of
-from tests.support.program import StartedProgram, run
+from tests.support.hosted_program import hosted_status, hosted_watch, run_hosted
+from tests.support.light_runs import BRIEF_RUN, PATIENT
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.consul
-PATIENT = ["--poll-timeout", "2s"]
-RUN = ["--headless", "--scenario", "mixed-10u", "--duration", "1", *PATIENT]
+RUN = [*BRIEF_RUN, "--scenario", "mixed-10u"]
 
 
 def test_a_balancer_is_recognized_and_a_benchmark_runs_through_it(consul, tmp_path):
     with balancer(consul.urls) as url:
-        code, health = status_of([url], tmp_path, *PATIENT)
-        done = run([*RUN, "--nodes", url], tmp_path)
+        code, health = hosted_status([url], tmp_path, *PATIENT)
+        done = run_hosted([*RUN, "--nodes", url], tmp_path)
     assert (code, sorted(one["role"] for one in health["members"])) == (0, ["follower", "follower", "leader", "proxy"])
     assert (done.returncode, consul.keys("bench-")) == (0, []), done.stderr
     assert "is a load balancer" in done.stderr
@@ -25,15 +24,10 @@ def test_a_balancer_is_recognized_and_a_benchmark_runs_through_it(consul, tmp_pa
 
 
 def test_a_leader_that_leaves_is_gone(tmp_path):
-    with consul_cluster() as cluster:
-        watch = StartedProgram(["watch", "--json", *cluster.flags, *PATIENT], tmp_path)
-        try:
-            wait_for(lambda: events_of(watch, "all_agree"), watch.said)
-            cluster.http.put(f"{cluster.leader().url}/v1/agent/leave", timeout=60)
-            election = wait_for(lambda: events_of(watch, "election"), watch.output.read_text)[0]
-        finally:
-            watch.process.terminate()
-            watch.wait_end()
+    with consul_cluster() as cluster, hosted_watch(cluster.urls, tmp_path, *PATIENT) as watch:
+        watch.wait_event("all_agree")
+        cluster.http.put(f"{cluster.leader().url}/v1/agent/leave", timeout=60)
+        election = watch.wait_event("election")
     assert election["cause"] in ("node_gone", "transfer"), election  # newer versions hand over first
 
 
@@ -41,8 +35,10 @@ def test_a_dead_server_that_is_not_listed_is_a_warning(tmp_path):
     with consul_cluster(config={**STEADY, "autopilot": {"cleanup_dead_servers": False}}) as cluster:
         leader, dead = cluster.leader(), cluster.followers()[0]
         dead.kill()
-        wait_for(lambda: status_of([leader.url], tmp_path, *PATIENT)[0] != 0, "autopilot to notice")
-        done = run([*RUN, "--nodes", leader.url], tmp_path)
+        report = f"{leader.url}/v1/operator/autopilot/health"
+        wait_for(lambda: '"failed"' in cluster.http.get(report).text, "autopilot to notice")
+        assert hosted_status([leader.url], tmp_path, *PATIENT)[0] == 14
+        done = run_hosted([*RUN, "--nodes", leader.url], tmp_path)
     said = f"{dead.name} was down at the end of the run"
     assert (done.returncode, said in done.stdout) == (0, True), done.stdout + done.stderr
     assert done.stdout.startswith("passed with warnings")

@@ -1,7 +1,6 @@
 """The read-back reaches each server's own data, though followers forward consistent reads to the leader."""
 
 import asyncio
-import json
 import re
 
 import httpx
@@ -11,7 +10,8 @@ from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.clients.client import ClusterClient
 from confman_tui.systems.interface import Access
 from tests.support.consul import consul_cluster
-from tests.support.program import run
+from tests.support.hosted_program import hosted_document
+from tests.support.light_runs import BRIEF_RUN
 from tests.support.waiting import DEADLINE_S
 
 pytestmark = pytest.mark.consul
@@ -24,9 +24,8 @@ def queries(url):
 
 def test_every_follower_serves_its_part_of_the_read_back(consul, tmp_path):
     before = {one.url: queries(one.url) for one in consul.followers()}
-    done = run(["--headless", "--json", *consul.flags, "--scenario", "write-10u", "--duration", "1"], tmp_path)
-    assert done.returncode == 0, done.stderr
-    verification = json.loads(done.stdout)["scenarios"][0]["verification"]
+    document = hosted_document([*BRIEF_RUN, *consul.flags, "--scenario", "write-10u"], tmp_path)
+    verification = document["scenarios"][0]["verification"]
     assert (verification["passed"], verification["nodes_read"]) == (True, 3)
     assert all(queries(url) >= count + 5 for url, count in before.items()), "a listing for each of five namespaces"
 

@@ -3,14 +3,16 @@
 import pytest
 
 from tests.support.consul import stoppable_consul_cluster
-from tests.support.fault_runs import ROLLING, assert_halts, assert_rolled, document_of
+from tests.support.fault_runs import ROLLING, assert_rolled
+from tests.support.hosted_program import hosted_document
+from tests.support.light_runs import CALM
 from tests.support.services import services
 
 pytestmark = [pytest.mark.consul, pytest.mark.timeout(280)]
+LIGHT_ROLLING = [*ROLLING, "--yes", "--users", "1", *CALM]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("leave", [False, True])
+@pytest.mark.parametrize("leave", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_each_server_votes_again_before_the_next_one_stops(tmp_path, leave):
     with (
         stoppable_consul_cluster({"leave_on_terminate": leave, "rejoin_after_leave": True}) as cluster,
@@ -21,7 +23,7 @@ def test_each_server_votes_again_before_the_next_one_stops(tmp_path, leave):
             script = service.parent / f"{server.name}.sh"
             script.write_text(f"{script.read_text().strip()} {joins}\n")
         restart = ["--allow-faults", "--restart-cmd", f"{service} start {{member}}"]
-        document = document_of([*ROLLING, *cluster.flags, *restart], tmp_path)
+        document = hosted_document([*LIGHT_ROLLING, *cluster.flags, *restart], tmp_path)
         servers = cluster.http.get(f"{cluster.urls[0]}/v1/operator/raft/configuration").json()["Servers"]
     assert_rolled(document)
     assert [server["Voter"] for server in servers] == [True] * 3
@@ -29,4 +31,8 @@ def test_each_server_votes_again_before_the_next_one_stops(tmp_path, leave):
 
 def test_it_halts_when_a_server_does_not_return(tmp_path):
     with stoppable_consul_cluster() as cluster, services(tmp_path / "services", cluster.servers) as service:
-        assert_halts(cluster, service, tmp_path)
+        commands = ["--stop-cmd", f"{service} stop {{member}}", "--restart-cmd", "true {member}", "--wait", "5"]
+        document = hosted_document([*LIGHT_ROLLING, *cluster.flags, *commands], tmp_path, exit_code=4)
+    (call,) = (service.parent / "calls").read_text().splitlines()
+    assert document["rolling_restart"]["restarted"] == 0
+    assert f"to restart it, run: true {call.split()[1]}" in document["reasons"][0]["text"]

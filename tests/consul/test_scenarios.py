@@ -1,20 +1,17 @@
 """The default scenarios on real Consul."""
 
-import json
-
 import pytest
 
-from tests.support.program import SUITE, run
-from tests.support.waiting import DEADLINE_S
+from tests.support.hosted_program import hosted_document
+from tests.support.light_runs import BRIEF_RUN
+from tests.support.program import SUITE
 
 pytestmark = pytest.mark.consul
 
 
 def test_the_default_scenarios_fail_nothing_lose_nothing_and_leave_nothing(consul, tmp_path):
     before = consul.keys()
-    done = run(["--headless", "--json", "--duration", "1s", *consul.flags], tmp_path, timeout_s=2 * DEADLINE_S)
-    assert done.returncode == 0, done.stderr
-    rows = json.loads(done.stdout)["scenarios"]
+    rows = hosted_document([*BRIEF_RUN, *consul.flags], tmp_path)["scenarios"]
     assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
     for row in rows:
         assert row["requests"] > 0

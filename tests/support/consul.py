@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import signal
 import subprocess
+import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,6 +22,14 @@ PROMETHEUS = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname
 """Configuration that turns on Prometheus metrics, which are off by default."""
 STEADY = {"performance": {"raft_multiplier": 3}}
 """Configuration with which a leader outlasts a busy machine, for tests that are not about elections."""
+
+MASTER_TOKEN = str(uuid.uuid4())
+ACLS = {
+    "primary_datacenter": "dc1",
+    "acl": {"enabled": True, "default_policy": "deny", "tokens": {"master": MASTER_TOKEN}},
+}
+"""Configuration that denies whatever a token does not allow."""
+AGENT_READ = 'agent_prefix "" { policy = "read" }'
 
 
 class Agent:
@@ -144,6 +153,18 @@ class ConsulCluster:
         response = self.http.get(f"{self.leader().url}/v1/kv/{prefix}?keys&consistent")
         return [] if response.status_code == 404 else list(response.raise_for_status().json())
 
+    def new_token(self, rules: str, **fields: str) -> str:
+        """Return a token with only these ACL rules, once every running server knows it."""
+        api = f"{self.leader().url}/v1/acl"
+        policy = {"Name": uuid.uuid4().hex, "Rules": rules}
+        self.http.put(f"{api}/policy", json=policy).raise_for_status()
+        created = self.http.put(f"{api}/token", json={"Policies": [{"Name": policy["Name"]}], **fields})
+        token = created.raise_for_status().json()
+        running = [server for server in self.servers if server.running]
+        path = f"acl/token/{token['AccessorID']}?stale"
+        wait_for(lambda: all(self._get(server, path) for server in running), self._log_tails)
+        return str(token["SecretID"])
+
     def _add(self, group: list[Agent], letter: str, config: dict[str, Any]) -> Agent:
         join = next((server for server in self.servers if server.running), None)
         group.append(Agent(f"{letter}{len(group) + 1}", self._folder, {**self._config, **config}, join))
@@ -166,11 +187,11 @@ class ConsulCluster:
 
 @contextmanager
 def consul_cluster(
-    servers: int = 3, *, clients: int = 0, config: dict[str, Any] | None = None, token: str | None = None
+    servers: int = 3, *, clients: int = 0, config: dict[str, Any] | None = None
 ) -> Iterator[ConsulCluster]:
-    """A cluster with a leader. ``config`` is added to every agent's; ``token`` is for a config that enables ACLs."""
+    """A cluster with a leader. ``config`` is added to every agent's."""
     need("consul")
-    headers = {"X-Consul-Token": token} if token else {}
+    headers = {"X-Consul-Token": MASTER_TOKEN} if "acl" in (config or {}) else {}
     with (
         server_folder("consul-") as folder,
         httpx.Client(headers=headers, timeout=10, trust_env=False) as http,

@@ -30,12 +30,3 @@ def assert_rolled(document):
     assert all(row["votes_s"] >= row["return_s"] > 0 for row in rounds)
     assert document["rolling_restart"]["restarted"] == 3
     assert (document["verification"]["judged"], document["verification"]["lost"]) == (True, 0)
-
-
-def assert_halts(cluster, service, home):
-    """A rolling restart whose restart command does nothing stops one member only, and says how to start it."""
-    commands = ["--stop-cmd", f"{service} stop {{member}}", "--restart-cmd", "true {member}", "--wait", "5"]
-    document = document_of([*ROLLING, "--nodes", ",".join(cluster.urls), *commands], home, 4)
-    (call,) = (service.parent / "calls").read_text().splitlines()
-    assert document["rolling_restart"]["restarted"] == 0
-    assert f"to restart it, run: true {call.split()[1]}" in document["reasons"][0]["text"]
