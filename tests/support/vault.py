@@ -1,4 +1,4 @@
-"""Three real Vault servers with Raft storage on free loopback ports, from the `vault` on the PATH."""
+"""Real Vault servers with Raft storage on free loopback ports, from the `vault` on the PATH."""
 
 from __future__ import annotations
 
@@ -69,8 +69,12 @@ class VaultCluster:
         self._unseal_key = ""
 
     @property
+    def urls(self) -> list[str]:
+        return [server.url for server in self.servers]
+
+    @property
     def flags(self) -> list[str]:
-        return ["--nodes", ",".join(server.url for server in self.servers)]
+        return ["--nodes", ",".join(self.urls)]
 
     def call(self, server: Server, method: str, path: str, body: object = None) -> dict:
         """Send a request with the root token until it succeeds or finds nothing."""
@@ -128,7 +132,7 @@ class VaultCluster:
             listed = self.call(self.leader(), "GET", "sys/storage/raft/configuration")["data"]["config"]["servers"]
             return sum(server["voter"] for server in listed) == len(self.servers)
 
-        wait_for(all_vote, "three voters")
+        wait_for(all_vote, "a vote for each server")
 
     def secrets(self) -> list[str]:
         """The secrets and folders at the top of both mounts."""
@@ -137,13 +141,13 @@ class VaultCluster:
 
 
 @contextmanager
-def vault_cluster() -> Iterator[VaultCluster]:
+def vault_cluster(servers: int = 3) -> Iterator[VaultCluster]:
     """An unsealed cluster with `MOUNTS`, each of which holds the secret ``mine``."""
     need("vault")
     with server_folder("vault-") as folder, httpx.Client(timeout=60, trust_env=False) as http:
         cluster = VaultCluster(http)
         try:
-            for number in (1, 2, 3):
+            for number in range(1, servers + 1):
                 cluster.servers.append(Server(f"n{number}", Path(folder)))
             cluster.initialize()
             yield cluster

@@ -12,6 +12,7 @@ UNSEAL_URL = "{url}/v1/sys/unseal"
 
 
 @pytest.mark.alone
+@pytest.mark.slow  # two failovers, and the wait for a recovery that never comes
 def test_two_isolations_of_the_leader_leave_two_active_servers(tmp_path):
     """Vault 2.0.1 does that to a server that got its key twice while it joined. Here that is not left to chance."""
     if shutil.which("vault") is None:
@@ -23,6 +24,5 @@ def test_two_isolations_of_the_leader_leave_two_active_servers(tmp_path):
     assert any("two leaders in one cluster" in finding["summary"] for finding in drill["findings"])
 
 
-@pytest.mark.slow
 def test_a_restarted_server_is_unsealed(tmp_path):
     check_manual_file_survives_a_kill(tmp_path, "vault.toml", "vault")

@@ -1,10 +1,9 @@
 """A real standby that comes back with another cluster address."""
 
-import json
-
 import pytest
 
-from tests.support.program import run
+from tests.support.hosted_program import hosted_status
+from tests.support.light_runs import PATIENT
 from tests.support.server_ports import server_port
 from tests.support.vault import POLICY, vault_cluster
 from tests.support.waiting import wait_for
@@ -16,10 +15,7 @@ def test_it_is_no_working_voter_until_it_is_back_and_the_old_policy_is_told(tmp_
     with vault_cluster() as vault:
 
         def status(token=vault.token):
-            done = run(
-                ["status", "--json", "--poll-timeout", "2s", *vault.flags], tmp_path, CONFMAN_BENCH_API_KEY=token
-            )
-            return done.returncode, json.loads(done.stdout)
+            return hosted_status(vault.urls, tmp_path, *PATIENT, CONFMAN_BENCH_API_KEY=token)
 
         leader = vault.leader()
         old_policy = "\n".join(line for line in POLICY.splitlines() if "ha-status" not in line)
