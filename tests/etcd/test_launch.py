@@ -8,6 +8,7 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.settings import resolve
+from tests.support.hosted_program import hosted_document
 from tests.support.launches import check_manual_file_survives_a_kill, run_manual_file, statuses_of
 from tests.support.needed_programs import missing
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -23,8 +24,9 @@ def test_the_manuals_file_starts_a_plugins_store_that_comes_back(tmp_path):
 def test_etcd_behind_the_relay_passes_isolations_and_a_power_cut(tmp_path):
     if shutil.which("etcd") is None:
         missing("no etcd on the PATH")
-    faults = "isolate leader @1s for 4s; isolate leader @6s for 4s; kill all @11s for 500ms"
-    line = f"--headless --scenario write-1u --duration 16 --late 0 --faults '{faults}'"
+    faults = "isolate leader @500ms for 3s; isolate leader @4500ms for 3s; kill all @8500ms for 500ms"
+    line = f"--headless --scenario write-1u --duration 12 --request-timeout 1s --faults '{faults}'"
+    line += " --launch-env ETCD_ELECTION_TIMEOUT=600"
     line += " --launch-env ETCD_PRE_VOTE=true"  # off in etcd 3.4, where a healed node then forces another election
     code, result = run_manual_file(tmp_path, "store.toml", line)
     (run,) = result["scenarios"]
@@ -52,11 +54,9 @@ def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
 
 
 @pytest.mark.parametrize(("consistency", "is_strict"), [("linearizable", True), ("serializable", False)])
-@pytest.mark.slow
 def test_a_trial_is_strict_about_the_reads_that_are_promised(tmp_path, consistency, is_strict):
     if shutil.which("etcd") is None:
         missing("no etcd on the PATH")
     line = f"--headless --as-trial --consistency {consistency} --scenario write-1u --duration 1 --late 0"
-    code, result = run_manual_file(tmp_path, "etcd", line)
-    (run,) = result["scenarios"]
-    assert (code, "strict" in run["reproduce"], "reads" in statuses_of(run)) == (0, is_strict, True)
+    (run,) = hosted_document([*line.split(), "--launch", "etcd"], tmp_path)["scenarios"]
+    assert ("strict" in run["reproduce"], "reads" in statuses_of(run)) == (is_strict, True)

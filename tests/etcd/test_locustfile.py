@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from tests.support.hosted_program import run_hosted
 from tests.support.locust_habits import HEAD
-from tests.support.program import run
 
 pytestmark = pytest.mark.etcd
 FILE = """
@@ -26,7 +26,7 @@ class Fast(FastHttpUser):
 def test_ranges_count_as_reads(tmp_path):
     (tmp_path / "own.py").write_text(HEAD + FILE)
     flags = ["--demo", "--system", "etcd", "--demo-nodes", "1", "--headless", "--json", "-f", "own.py", "--users", "2"]
-    done = run(flags, tmp_path, timeout_s=180)
+    done = run_hosted(flags, tmp_path)
     assert done.returncode == 0, done.stderr
     row = json.loads(done.stdout)["scenarios"][0]
     assert (row["reads_ok"], row["writes_ok"]) == (4, 2)

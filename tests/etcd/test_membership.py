@@ -1,18 +1,16 @@
 """The whole program on real etcd, with endpoints that are not simply the voters of one cluster."""
 
 import json
-import signal
-from contextlib import contextmanager
 
 import pytest
 
 from tests.support.etcd_members import etcd_members
-from tests.support.health import status_of
-from tests.support.program import StartedProgram, run
+from tests.support.hosted_program import hosted, hosted_status, hosted_watch, run_hosted
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
 BENCH = ["--headless", "--json"]
+WRITES = ["--scenario", "write-10u", "--rate", "30"]
 
 
 @pytest.fixture(scope="module")
@@ -27,26 +25,15 @@ def other():
         yield cluster
 
 
-@contextmanager
-def started(arguments, home):
-    program = StartedProgram(arguments, home)
-    try:
-        yield program
-    finally:
-        program.process.kill()
-        program.process.wait()
-
-
 def wait_for_load(program, cluster):
     program.wait_said("write-10u started")
     before = cluster.key_count()
-    wait_for(lambda: cluster.key_count() > before + 150, program.said)
+    wait_for(lambda: cluster.key_count() > before + 30, program.said)
 
 
-def interrupt(program):
-    program.process.send_signal(signal.SIGINT)
-    program.wait_end()
-    return program.output.read_text()
+def interrupted_scenario(program):
+    program.interrupt()
+    return program.scenario(exit_code=130)
 
 
 @pytest.mark.parametrize(
@@ -54,7 +41,7 @@ def interrupt(program):
 )
 def test_different_clusters_are_refused_before_any_write(trio, other, tmp_path, command):
     before = trio.revision()
-    done = run([*command.split(), "--nodes", ",".join([*trio.urls[:2], *other.urls])], tmp_path)
+    done = run_hosted([*command.split(), "--nodes", ",".join([*trio.urls[:2], *other.urls])], tmp_path)
     assert done.returncode == 2, done.stderr
     assert "different clusters" in done.stderr
     assert (trio.revision(), other.revision()) == (before, 1)
@@ -63,26 +50,25 @@ def test_different_clusters_are_refused_before_any_write(trio, other, tmp_path, 
 def test_a_node_of_another_cluster_that_comes_up_late_gets_no_write(trio, other, tmp_path):
     (stranger,) = other.members
     stranger.kill()
-    flags = ["--scenario", "write-10u", "--duration", "80s", "--nodes", ",".join([*trio.urls, stranger.url])]
-    with started([*BENCH, *flags], tmp_path) as program:
+    flags = [*WRITES, "--duration", "80s", "--nodes", ",".join([*trio.urls, stranger.url])]
+    with hosted([*BENCH, *flags], tmp_path) as program:
         wait_for_load(program, trio)
         stranger.start(other.members)
         program.wait_said("belongs to a different cluster")
         wait_for_load(program, trio)
-        interrupt(program)
     assert other.revision() == 1
 
 
 def test_leadership_that_moves_to_an_unlisted_member_is_an_election(trio, tmp_path):
     leader, (listed, unlisted) = trio.leader(), trio.followers()
-    flags = ["--scenario", "write-10u", "--duration", "80s", "--nodes", f"{leader.url},{listed.url}"]
+    flags = [*WRITES, "--duration", "80s", "--nodes", f"{leader.url},{listed.url}"]
     label = f"{unlisted.name}@{unlisted.url.removeprefix('http://')}"
-    with started([*BENCH, *flags], tmp_path) as program:
+    with hosted([*BENCH, *flags], tmp_path) as program:
         wait_for_load(program, trio)
         trio.move_leader(unlisted)
         program.wait_said(f"{label} leads")
         wait_for_load(program, trio)
-        (row,) = json.loads(interrupt(program))["scenarios"]
+        row = interrupted_scenario(program)
     assert (leader.url, label) in [(election["old_leader"], election["new_leader"]) for election in row["elections"]]
     assert unlisted.url not in row["per_node"]
     assert trio.key_count() == 0
@@ -91,10 +77,10 @@ def test_leadership_that_moves_to_an_unlisted_member_is_an_election(trio, tmp_pa
 def test_a_learner_gets_no_load(tmp_path):
     with etcd_members(1) as cluster:
         voter, learner = cluster.leader(), cluster.add_learner()
-        flags = [*BENCH, "--scenario", "mixed-10u", "--duration", "1s", "--check-reads"]
-        done = run([*flags, "--nodes", f"{learner.url},{voter.url}"], tmp_path)
-        alone = run([*flags, "--nodes", learner.url], tmp_path)
-        code, status = status_of([learner.url], tmp_path)
+        flags = [*BENCH, "--scenario", "mixed-10u", "--rate", "40", "--duration", "1s", "--check-reads"]
+        done = run_hosted([*flags, "--nodes", f"{learner.url},{voter.url}"], tmp_path)
+        alone = run_hosted([*flags, "--nodes", learner.url], tmp_path)
+        code, status = hosted_status([learner.url], tmp_path)
     assert (code, status["health"], status["findings"][0]["kind"]) == (14, "degraded", "not_observed")
     assert done.returncode == 0, done.stderr
     (row,) = json.loads(done.stdout)["scenarios"]
@@ -103,12 +89,11 @@ def test_a_learner_gets_no_load(tmp_path):
     assert "is a learner" in alone.stderr
 
 
-@pytest.mark.slow
 def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
     with etcd_members(3, steady=True) as cluster:
         old = cluster.followers()[0]
-        flags = ["--scenario", "write-10u", "--duration", "25s", "--nodes", old.url, "--discover"]
-        with started([*BENCH, *flags, "--report", "html"], tmp_path) as program:
+        flags = [*WRITES, "--duration", "20s", "--nodes", old.url, "--discover"]
+        with hosted([*BENCH, *flags, "--report", "html"], tmp_path) as program:
             program.wait_said("write-10u started")
             new = cluster.add_learner()
             program.wait_said("added as a learner; 3 voters, quorum 2")
@@ -118,7 +103,7 @@ def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
             program.wait_said(f"{old.name} removed; 3 voters, quorum 2")
             program.wait_end()
         assert cluster.key_count() == 0
-    (row,) = json.loads(program.output.read_text())["scenarios"]
+    (row,) = json.loads(program.printed())["scenarios"]
     steps = [change["kind"] for change in row["membership_changes"] if change["kind"] != "member_updated"]
     assert steps == ["member_added", "member_promoted", "member_removed"]
     assert row["per_node"][new.url] > 0
@@ -129,35 +114,28 @@ def test_the_only_given_member_is_replaced_during_a_run(tmp_path):
 
 
 def test_a_watch_reports_a_replacement_at_the_same_address(tmp_path):
-    with etcd_members(3, steady=True) as cluster:
+    with etcd_members(3, steady=True) as cluster, hosted_watch(cluster.urls, tmp_path) as watch:
         old = cluster.followers()[0]
-        with started(["watch", *BENCH, "--nodes", ",".join(cluster.urls)], tmp_path) as program:
-
-            def wait_event(name):
-                wait_for(lambda: f'"{name}"' in program.output.read_text(), program.output.read_text)
-
-            wait_event("all_agree")
-            cluster.remove(old)
-            wait_event("member_removed")
-            old.kill()
-            new = cluster.add_learner(old.url)
-            wait_event("member_added")
-            cluster.promote(new)
-            wait_event("member_promoted")
-            events = {line["event"]: line for line in map(json.loads, interrupt(program).splitlines())}
-    assert events["member_removed"]["node"] == events["member_promoted"]["node"] == old.url
-    assert "node_wrong" not in events
+        watch.wait_event("all_agree")
+        cluster.remove(old)
+        assert watch.wait_event("member_removed")["node"] == old.url
+        old.kill()
+        new = cluster.add_learner(old.url)
+        watch.wait_event("member_added")
+        cluster.promote(new)
+        assert watch.wait_event("member_promoted")["node"] == old.url
+    assert watch.events("node_wrong") == []
 
 
 def test_an_election_counts_from_the_last_write_if_the_dead_leader_was_unlisted(tmp_path):
     with etcd_members(3) as cluster:
         leader, follower = cluster.leader(), cluster.followers()[0]
-        flags = ["--scenario", "write-10u", "--duration", "80s", "--request-timeout", "2s", "--nodes", follower.url]
-        with started([*BENCH, *flags], tmp_path) as program:
+        flags = [*WRITES, "--duration", "80s", "--request-timeout", "2s", "--nodes", follower.url]
+        with hosted([*BENCH, *flags], tmp_path) as program:
             wait_for_load(program, cluster)
             leader.kill()
             program.wait_said("client stall")
-            (row,) = json.loads(interrupt(program))["scenarios"]
+            row = interrupted_scenario(program)
     election = row["elections"][0]
     assert election["serving_s"] > 0.7, "followers wait for about a second, and name the dead leader meanwhile"
     assert election["cause"] not in ("spurious", "transfer")

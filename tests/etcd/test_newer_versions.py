@@ -4,9 +4,8 @@ import json
 
 import pytest
 
-from tests.support.health import events_of
+from tests.support.hosted_program import hosted, run_hosted
 from tests.support.newer_etcd import PASSWORD, newer_etcd
-from tests.support.program import StartedProgram, run
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
@@ -19,7 +18,7 @@ def on(relays):
 
 
 def status(relays, home, *flags):
-    done = run(["status", "--json", *on(relays), *flags], home, CONFMAN_BENCH_PASSWORD=PASSWORD)
+    done = run_hosted(["status", "--json", *on(relays), *flags], home, CONFMAN_BENCH_PASSWORD=PASSWORD)
     assert done.stdout, done.stderr
     return done.returncode, json.loads(done.stdout)
 
@@ -40,15 +39,17 @@ def test_a_cut_off_member_is_not_blamed_on_the_credentials(tmp_path):
         for flags in (BENCH, [*BENCH, *GRPC]):
             code, health = status(relays, tmp_path, *flags)
             assert (code, health["health"], roles(health)[0]) == (14, "degraded", "not_ready")
-        watch = run(["watch", "--json", "--for", "3s", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD=PASSWORD)
+        watch = run_hosted(
+            ["watch", "--json", "--for", "3s", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD=PASSWORD
+        )
         assert watch.returncode == 0, watch.stdout + watch.stderr
         assert "denied" not in watch.stdout
         assert json.loads(watch.stdout.splitlines()[-1])["reasons"]
 
-        wrong = run(["status", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD="wrong")
+        wrong = run_hosted(["status", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD="wrong")
         assert (wrong.returncode, "authentication failed" in wrong.stderr) == (3, True), wrong.stderr
         cluster.status_needs_root = True
-        not_root = run(["status", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD=PASSWORD)
+        not_root = run_hosted(["status", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD=PASSWORD)
         assert (not_root.returncode, "root role" in not_root.stderr) == (3, True), not_root.stderr
         code, health = status(relays, tmp_path, "--user", "root")
         assert (code, health["health"], roles(health)[0]) == (14, "degraded", "not_ready")
@@ -70,28 +71,24 @@ def test_without_a_quorum_status_says_so_although_nobody_can_log_in(tmp_path):
             code, health = status(given, tmp_path, *BENCH, *flags)
             assert (code, health["health"], problems(health)[0]) == (14, "unavailable", "no_quorum")
             assert roles(health)[: len(given)] == ["down", "down", "not_ready"][-len(given) :]
-        anonymous = run(["status", *on(relays)], tmp_path)
+        anonymous = run_hosted(["status", *on(relays)], tmp_path)
         assert (anonymous.returncode, "--user" in anonymous.stderr) == (3, True)
 
 
 def test_a_restarted_member_has_forgotten_the_tokens_but_never_denies_access(tmp_path):
+    def wait_until(state):
+        wait_for(lambda: [event["health"] for event in watch.events("health")][-1:] == [state], watch.said)
+
     with newer_etcd() as cluster:
         relays = cluster.leader_first()
-        watch = StartedProgram(["watch", "--json", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD=PASSWORD)
-
-        def wait_until(state):
-            wait_for(lambda: [event["health"] for event in events_of(watch, "health")][-1:] == [state], watch.said)
-
-        try:
+        with hosted(["watch", "--json", *on(relays), *BENCH], tmp_path, CONFMAN_BENCH_PASSWORD=PASSWORD) as watch:
             wait_until("healthy")
             for relay in relays[1:]:
                 cluster.take_down(relay)
                 wait_until("degraded")
                 cluster.bring_back(relay)
                 wait_until("healthy")
-        finally:
-            watch.process.kill()
-    assert not any("not_observed" in problems(health) for health in events_of(watch, "health"))
+    assert not any("not_observed" in problems(health) for health in watch.events("health"))
 
 
 def test_a_member_that_is_defragmented_is_not_down_but_a_frozen_one_is(tmp_path):

@@ -1,12 +1,11 @@
 """The manual's example of a plug-in, on real etcd."""
 
-import json
-
 import pytest
 
 from tests.support.etcd_members import etcd_members
+from tests.support.hosted_program import hosted_document
 from tests.support.plugins import EXAMPLE, plugin_flags
-from tests.support.program import SUITE, run
+from tests.support.program import SUITE
 
 pytestmark = pytest.mark.etcd
 
@@ -14,28 +13,25 @@ BARE = "\n".join(line for line in EXAMPLE.partition("    def keys(")[0].splitlin
 """Without term, indexes, listing and members."""
 
 
-def document(arguments, flags, folder):
-    done = run([*arguments.split(), "--json", *flags], folder, timeout_s=200)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return json.loads(done.stdout)
+def document(line, flags, folder):
+    return hosted_document([*line.split(), *flags], folder)
 
 
-@pytest.mark.slow
 def test_status_and_the_default_scenarios(tmp_path):
     with etcd_members(steady=True) as cluster:
         flags = plugin_flags(tmp_path, EXAMPLE, cluster.urls)
         status = document("status", flags, tmp_path)
         assert (status["health"], len(status["members"])) == ("healthy", 3)
-        rows = document("--headless --duration 0.5s", flags, tmp_path)["scenarios"]
+        rows = document("--headless --rate 20 --duration 0.5s", flags, tmp_path)["scenarios"]
         assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
         assert cluster.key_count() == 0
 
 
 @pytest.mark.alone
 def test_a_drill_with_only_the_required_methods(tmp_path):
-    with etcd_members(steady=True) as cluster:
+    with etcd_members() as cluster:
         before, flags = cluster.leader().url, plugin_flags(tmp_path, BARE, cluster.urls)
-        drill = document("drill --fault pause --rounds 1 --allow-faults --yes", flags, tmp_path)
+        drill = document("drill --fault pause --rounds 1 --request-timeout 1s --allow-faults --yes", flags, tmp_path)
         assert drill["rounds"][0]["new_leader"] == cluster.leader().url != before
         assert drill["rounds"][0]["term_after"] is None
         assert cluster.key_count() == 0

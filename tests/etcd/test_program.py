@@ -14,6 +14,8 @@ from confman_tui.settings import resolve
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.start_options import UiOptions
 from tests.support.disturbed import drill_was_disturbed, undisturbed
+from tests.support.etcd_members import etcd_members
+from tests.support.hosted_program import hosted_document
 from tests.support.program import SUITE, StartedProgram
 from tests.support.waiting import DEADLINE_S, until
 
@@ -42,7 +44,7 @@ def document_of(arguments, home):
 
 
 def test_the_five_scenarios_fail_and_lose_nothing(tmp_path):
-    rows = document_of(["--headless", "--duration", "1s", *STEADY], tmp_path)["scenarios"]
+    rows = document_of(["--headless", "--rate", "40", "--duration", "1s", *STEADY], tmp_path)["scenarios"]
     assert {row["name"]: row["failures"] for row in rows} == dict.fromkeys(SUITE, 0)
     for row in rows:
         assert row["requests"] > 0
@@ -53,22 +55,28 @@ def test_the_five_scenarios_fail_and_lose_nothing(tmp_path):
             assert (judged["lost"], judged["phantom"], judged["stale"]) == (0, 0, 0)
 
 
-@pytest.mark.slow
 def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tmp_path):
-    def comparison(home, consistency):
-        (tmp_path / home).mkdir()
-        flags = ["--scenario", "read-1u", "--duration", "2s", "--output-dir", str(tmp_path / "results")]
-        document = document_of(["--headless", *flags, *STEADY, "--consistency", consistency], tmp_path / home)
-        return document["scenarios"][0]["comparison"]
+    def comparison(consistency):
+        flags = ["--headless", "--scenario", "read-1u", "--rate", "20", "--duration", "2s", "--nodes", cluster.urls[0]]
+        return hosted_document([*flags, "--consistency", consistency], tmp_path)["scenarios"][0]["comparison"]
 
-    assert comparison("first", "linearizable") is None
-    assert comparison("second", "serializable") is None
-    assert comparison("third", "serializable") is not None
+    with etcd_members(1) as cluster:
+        assert comparison("linearizable") is None
+        assert comparison("serializable") is None
+        assert comparison("serializable") is not None
+
+
+@pytest.fixture(scope="module")
+def drill(tmp_path_factory):
+    """The JSON and the Markdown report of one kill of the leader, with etcd's default timeouts."""
+    home = tmp_path_factory.mktemp("drill")
+    document = document_of(["drill", "--rounds", "1", "--fault", "kill", "--report", "markdown"], home)
+    return document, max(home.rglob("*.md")).read_text()
 
 
 @pytest.mark.alone
-def test_a_drill_is_checked_and_loses_nothing(tmp_path):
-    document = document_of(["drill", "--rounds", "1", "--fault", "kill", *STEADY], tmp_path)
+def test_a_drill_is_checked_and_loses_nothing(drill):
+    document, _ = drill
     (row,) = document["rounds"]
     assert row["judged"]
     assert row["new_leader"] != row["node"]
@@ -78,11 +86,21 @@ def test_a_drill_is_checked_and_loses_nothing(tmp_path):
     assert (document["verification"]["lost"], document["verification"]["phantom"]) == (0, 0)
 
 
+@pytest.mark.alone
+def test_a_round_reports_the_stall_that_outlasts_its_election(drill):
+    document, report = drill
+    (row,) = document["rounds"]
+    assert row["client_stall_s"] >= 7, "a follower holds a write for a dead leader for 7 s"
+    assert row["stalled_users"] > 0
+    assert document["client_stall_s"] == row["client_stall_s"]
+    assert f"| Client stall | ⚠️ **{row['client_stall_s']:.2f} s** |" in report
+
+
 async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_back(tmp_path, monkeypatch):
     for kind in ("CONFIG_HOME", "STATE_HOME", "CACHE_HOME", "RUNTIME_DIR"):
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
     prepare_locust()
-    said = {**DEMO, "duration": "5s", "output-dir": str(tmp_path / "results")}
+    said = {**DEMO, "duration": "5s", "rate": "20", "output-dir": str(tmp_path / "results")}
     session = SessionThread(resolve("bench", said, {}, tmp_path / "no-config.toml", None).settings, make_demo)
     app = ConfmanApp(session, UiOptions(tmp_path / "results"))
     state = app.state

@@ -6,9 +6,8 @@ from urllib.request import urlopen
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
-from tests.support.etcd_members import STEADY_MS
+from tests.support.hosted_program import run_hosted
 from tests.support.pages import says_nothing_was_lost, unwrapped
-from tests.support.program import run
 from tests.support.waiting import DEADLINE_S
 
 pytestmark = pytest.mark.etcd
@@ -21,7 +20,7 @@ class SmallCluster(EtcdCluster):
 
 @pytest.fixture
 def nodes():
-    with SmallCluster(election_timeout_ms=STEADY_MS) as cluster:
+    with SmallCluster(1, election_timeout_ms=(300, 600)) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         yield ["--nodes", ",".join(cluster.urls)]
         with urlopen(f"{cluster.urls[0]}/v3/maintenance/alarm", b"{}") as answer:
@@ -34,14 +33,14 @@ def test_what_would_not_fit_is_refused(nodes, tmp_path):
         "the sweep": "sweep --entries 100,50000",
         "write-10u": "--headless --scenario write-10u --duration 1h",
     }.items():
-        done = run([*arguments.split(), *nodes], tmp_path)
+        done = run_hosted([*arguments.split(), *nodes], tmp_path)
         assert done.returncode == 2, done.stderr
         assert f"confman-tui: {what} would take up to" in done.stderr
         assert "seeding:" not in done.stderr
 
 
 def test_a_run_without_pauses_is_stopped_in_time(nodes, tmp_path):
-    done = run(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *nodes], tmp_path)
+    done = run_hosted(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *nodes], tmp_path)
     assert done.returncode == 0, done.stderr
     for words in ("about to use up the cluster's quota", "run for less time", "JSON gateway"):
         assert words in unwrapped(done.stdout)

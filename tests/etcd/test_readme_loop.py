@@ -12,7 +12,8 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import find_listener
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.etcd_members import etcd_members
-from tests.support.program import StartedProgram, environment
+from tests.support.hosted_program import hosted
+from tests.support.program import environment
 from tests.support.random_input import ESCAPE
 from tests.support.terminal import LEFT_ALTERNATE_SCREEN, TerminalProgram
 from tests.support.waiting import wait_for
@@ -38,7 +39,6 @@ def test_the_features_are_hidden(tmp_path):
     assert output.endswith(b"on_macos False\n")
 
 
-@pytest.mark.slow
 def test_a_suite_a_kill_a_restart_the_election_and_a_comparison(tmp_path):
     def press(keys, then):
         program.written.clear()
@@ -51,7 +51,7 @@ def test_a_suite_a_kill_a_restart_the_election_and_a_comparison(tmp_path):
         press(REPAINT, then="idle")  # the last run is saved before the dashboard knows that it has ended
 
     with etcd_members(steady=True) as cluster, ExitStack() as stack:
-        flags = ["--nodes", ",".join(cluster.urls), "--duration", "1s", "--poll-timeout", "2s"]
+        flags = ["--nodes", ",".join(cluster.urls), "--duration", "1s", "--rate", "40", "--poll-timeout", "2s"]
         program = TerminalProgram(flags, tmp_path, columns=200, rows=50, PYTHONPATH=AS_MACOS, NO_COLOR="1")
         stack.callback(program.end)
         program.wait_shows("all defaults")
@@ -80,14 +80,10 @@ def test_a_watch_that_began_before_the_nodes_finds_out_their_system(tmp_path):
     with etcd_members(1) as cluster:
         (member,) = cluster.members
         member.kill()
-        program = StartedProgram(["watch", "--headless", "--nodes", member.url], tmp_path)
-        try:
+        with hosted(["watch", "--headless", "--nodes", member.url], tmp_path) as program:
             program.wait_said("not observed from now on")
             member.start(cluster.members)
             store = RunStore(tmp_path / "results")
             wait_for(lambda: [run.cluster.system for run in store.runs()] == ["etcd"], program.said)
             program.wait_said("leads")
             assert "not observed for " in program.said()
-        finally:
-            program.process.terminate()
-            program.wait_end()

@@ -41,7 +41,8 @@ async def test_an_emptied_cluster_is_seeded_again_and_a_missing_key_is_lost(tmp_
     prepare_locust()
     recorded = RecordedEvents()
     with etcd_members(steady=True) as cluster:
-        settings = settings_for(",".join(cluster.urls), tmp_path, ("duration", "1s"), ("poll-timeout", "5s"))
+        flags = {"duration": "1s", "rate": "20", "poll-timeout": "5s"}
+        settings = settings_for(",".join(cluster.urls), tmp_path, *flags.items())
         session = Session(settings, recorded, make_demo, interactive=True)
         try:
             await open_cluster(session)

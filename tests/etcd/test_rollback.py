@@ -12,9 +12,10 @@ from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.clients.client import ClusterClient
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.systems.interface import Access
-from tests.support.etcd_members import STEADY_MS
-from tests.support.program import StartedProgram, run
+from tests.support.etcd_members import STEADY_MS, etcd_members
+from tests.support.hosted_program import hosted, run_hosted
 from tests.support.waiting import DEADLINE_S, wait_for
+from tests.support.workloads import finding
 
 pytestmark = pytest.mark.etcd
 
@@ -24,7 +25,7 @@ def counter(url, name):
 
 
 def roll_back(cluster, backup):
-    """Copy the data directories, let 100 more writes through, and restart all members from the copies."""
+    """Copy the data directories, let 50 more writes through, and restart all members from the copies."""
     folders = list(cluster.data_folder.glob("*/data"))
     for url in cluster.urls:
         cluster.pause(url)
@@ -33,7 +34,7 @@ def roll_back(cluster, backup):
     for url in cluster.urls:
         cluster.resume(url)
     puts = counter(cluster.urls[0], "etcd_mvcc_put_total")
-    wait_for(lambda: counter(cluster.urls[0], "etcd_mvcc_put_total") > puts + 100, "100 more writes")
+    wait_for(lambda: counter(cluster.urls[0], "etcd_mvcc_put_total") > puts + 50, "50 more writes")
     for url in cluster.urls:
         cluster.kill(url)
     wait_for(lambda: not any(map(cluster.alive, cluster.urls)), "all members dead")
@@ -47,47 +48,28 @@ def roll_back(cluster, backup):
 def test_rolled_back_data_directories_are_exit_5_in_the_run_and_in_check(tmp_path):
     with EtcdCluster(election_timeout_ms=(300, 600)) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
-        flags = ["--system", "etcd", "--nodes", ",".join(cluster.urls), "--scenario", "write-10u", "--duration", "12"]
-        program = StartedProgram(["--headless", "--json", "--check-reads", *flags], tmp_path)
-        try:
+        flags = ["--system", "etcd", "--nodes", ",".join(cluster.urls), "--scenario", "write-10u", "--duration", "10"]
+        with hosted(["--headless", "--json", "--check-reads", "--rate", "40", *flags], tmp_path) as program:
             program.wait_said(" req/s")
             roll_back(cluster, tmp_path / "backup")
-            assert program.wait_end(2 * DEADLINE_S) == 5, program.said()
-        finally:
-            program.process.kill()
-    (scenario,) = json.loads(program.output.read_text())["scenarios"]
-    assert 50 < scenario["verification"]["lost"] < scenario["verification"]["acknowledged"]
-    checked = run(["check", "latest", "--json"], tmp_path)
+            scenario = program.scenario(exit_code=5)
+    assert 10 < scenario["verification"]["lost"] < scenario["verification"]["acknowledged"]
+    checked = run_hosted(["check", "latest", "--json"], tmp_path)
     again = json.loads(checked.stdout)["findings"][0]
     assert (checked.returncode, again["metrics"]["lost"]) == (5, scenario["verification"]["lost"])
     assert again["evidence"] == scenario["findings"][0]["evidence"]
     assert "lost: acknowledged by 127.0.0.1:" in again["evidence"]["notes"][0]
 
 
-def run_and_disturb(cluster, folder, disturb, *flags):
-    flags = ["--system", "etcd", "--nodes", ",".join(cluster.urls), "--check-reads", *flags]
-    program = StartedProgram(["--headless", "--json", *flags], folder)
-    try:
-        program.wait_said(" req/s")
-        disturb()
-        code = program.wait_end(2 * DEADLINE_S)
-    finally:
-        program.process.kill()
-    (scenario,) = json.loads(program.output.read_text())["scenarios"]
-    return code, {one["check"]: one for one in scenario["findings"]}
-
-
 def test_counters_and_registers_that_vanish_without_a_mark_are_lost(tmp_path):
     prefix = {"key": b64encode(b"bench-").decode(), "range_end": b64encode(b"bench.").decode()}
-    with EtcdCluster(election_timeout_ms=STEADY_MS) as cluster:
-        assert cluster.wait_ready(DEADLINE_S)
-
-        def delete():
-            httpx.post(f"{cluster.urls[0]}/v3/kv/deleterange", json=prefix, trust_env=False).raise_for_status()
-
-        code, findings = run_and_disturb(cluster, tmp_path, delete, "--scenario", "cas-10u", "--duration", "8")
-    assert (code, findings["claim"]["status"]) == (5, "warning"), findings
-    assert run(["check", "latest"], tmp_path).returncode == 5
+    flags = ["--headless", "--json", "--check-reads", "--scenario", "cas-10u", "--rate", "40", "--duration", "4"]
+    with etcd_members(steady=True) as cluster, hosted([*flags, "--nodes", ",".join(cluster.urls)], tmp_path) as program:
+        program.wait_said(" req/s")
+        cluster.call(cluster.members[0], "kv/deleterange", **prefix)
+        row = program.scenario(exit_code=5)
+    assert finding(row, "claim")["status"] == "warning"
+    assert run_hosted(["check", "latest"], tmp_path).returncode == 5
 
 
 async def test_each_member_serves_its_own_read_back():

@@ -9,8 +9,8 @@ import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
+from tests.support.hosted_program import hosted, run_hosted
 from tests.support.needed_programs import skip_on_etcd_3_4
-from tests.support.program import StartedProgram, run
 from tests.support.server_ports import server_port
 from tests.support.waiting import wait_for
 
@@ -52,19 +52,15 @@ def etcd(options):
 
 
 def test_a_disabled_quota_is_no_limit(tmp_path):
-    with etcd({"quota-backend-bytes": -1}) as cluster:
-        program = StartedProgram([*WRITE, "--payload", "100KB", "--duration", "2h", "--yes", *cluster.flags], tmp_path)
-        try:
-            program.wait_said(" started")
-        finally:
-            program.process.terminate()
-            program.wait_end()
+    flags = [*WRITE, "--payload", "100KB", "--duration", "2h", "--yes"]
+    with etcd({"quota-backend-bytes": -1}) as cluster, hosted([*flags, *cluster.flags], tmp_path) as program:
+        program.wait_said(" started")
     assert "quota" not in program.said()
 
 
 def test_lowered_limits_make_batches_smaller(tmp_path):
     with etcd({"max-txn-ops": 8, "max-request-bytes": 6000}) as cluster:
-        done = run([*WRITE, "--duration", "1", *cluster.flags], tmp_path)
+        done = run_hosted([*WRITE, "--duration", "1", *cluster.flags], tmp_path)
     assert done.returncode == 0, done.stderr
 
 
@@ -74,11 +70,11 @@ def test_the_server_decides_on_large_values(tmp_path):
         for size, protocol in (("3MB", "http"), ("20MB", "grpc")):
             workload.write_text(f'users = 1\nkeys = 2\nvalue_size = "{size}"\n[operations]\nput = 1\n')
             large = [*HEADLESS, "--workload", str(workload), "--duration", "1", *cluster.flags]
-            refused = run([*large, "--protocol", protocol], tmp_path)
+            refused = run_hosted([*large, "--protocol", protocol], tmp_path)
             assert (refused.returncode, "--max-request-bytes" in refused.stderr) == (2, True), refused.stderr
         assert post(cluster.urls[0], "kv/range", key="AA==")["header"]["revision"] == "1"
         workload.write_text('users = 1\nkeys = 2\nvalue_size = "2MB"\nthink_time = "200ms"\n[operations]\nput = 1\n')
-        done = run(large, tmp_path)
+        done = run_hosted(large, tmp_path)
     assert done.returncode == 0, done.stderr
 
 
@@ -91,14 +87,14 @@ def test_discovery_from_a_port_that_serves_only_http(tmp_path):
     with Etcd(3, options) as cluster:
         for url in http_urls.values():
             post(url, "kv/range", key="AA==")
-        done = run(["status", "--nodes", url, "--discover", "--json"], tmp_path)
+        done = run_hosted(["status", "--nodes", url, "--discover", "--json"], tmp_path)
         assert done.returncode == 0, done.stderr + done.stdout
         assert {member["endpoint"] for member in json.loads(done.stdout)["members"]} == set(cluster.urls)
-        refused = run(["status", "--nodes", url, "--discover", "--protocol", "http"], tmp_path)
+        refused = run_hosted(["status", "--nodes", url, "--discover", "--protocol", "http"], tmp_path)
         assert "does not serve http" in refused.stderr
 
 
-@pytest.mark.parametrize("scenario", [pytest.param("watch-10u", marks=pytest.mark.slow), "lease-10u"])
+@pytest.mark.parametrize("scenario", ["watch-10u", "lease-10u"])
 def test_streams_pass_a_grpc_proxy(tmp_path, scenario):
     address = f"127.0.0.1:{server_port()}"
     with etcd({}) as cluster:
@@ -106,8 +102,8 @@ def test_streams_pass_a_grpc_proxy(tmp_path, scenario):
         command += ["--listen-addr", address, "--advertise-client-url", address, "--data-dir", str(tmp_path / "proxy")]
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as proxy:
             try:
-                wait_for(lambda: run(["status", "--nodes", address], tmp_path).stdout, "the proxy")
-                done = run(
+                wait_for(lambda: run_hosted(["status", "--nodes", address], tmp_path).stdout, "the proxy")
+                done = run_hosted(
                     [*HEADLESS, "--duration", "2", "--scenario", scenario, "--users", "2", "--nodes", address], tmp_path
                 )
             finally:
@@ -124,11 +120,11 @@ def test_a_change_of_roles_outdates_tokens_without_harm(tmp_path):
         post(url, "auth/user/add", **root)
         post(url, "auth/user/grant", user="root", role="root")
         post(url, "auth/enable")
-        arguments = [*WRITE, "--duration", "4", "--user", "root", "--protocol", "http", *cluster.flags]
-        program = StartedProgram(arguments, tmp_path, CONFMAN_BENCH_PASSWORD="root")
-        program.wait_said(" started")
-        post(url, "auth/role/add", post(url, "auth/authenticate", **root)["token"], name="another")
-        assert program.wait_end() == 0, program.said()
+        arguments = [*WRITE, "--duration", "2", "--user", "root", "--protocol", "http", *cluster.flags]
+        with hosted(arguments, tmp_path, CONFMAN_BENCH_PASSWORD="root") as program:
+            program.wait_said(" started")
+            post(url, "auth/role/add", post(url, "auth/authenticate", **root)["token"], name="another")
+            assert program.wait_end() == 0, program.said()
         token = post(url, "auth/authenticate", **root)["token"]
         assert "count" not in post(url, "kv/range", token, key="AA==", range_end="AA==")
-    assert "no write downtime" in program.output.read_text()
+    assert "no write downtime" in program.printed()

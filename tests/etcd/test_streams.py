@@ -7,6 +7,7 @@ import signal
 from contextlib import aclosing
 
 import httpx
+import psutil
 import pytest
 
 from confman_tui.checks.run_history import RunHistory
@@ -21,7 +22,8 @@ from confman_tui.systems.interface import Access
 from confman_tui.workloads.streams.calls import StreamCaller
 from confman_tui.workloads.streams.watchers import Watchers
 from tests.support.etcd_members import etcd_members
-from tests.support.program import run
+from tests.support.hosted_program import hosted, run_hosted
+from tests.support.program import runs
 from tests.support.streams import findings, running, workload
 from tests.support.waiting import until, wait_for
 
@@ -62,6 +64,10 @@ def etcd():
 UNTOUCHED = ([], {"7"})
 
 
+def findings_by_check(program, exit_code):
+    return {finding["check"]: finding for finding in program.scenario(exit_code)["findings"]}
+
+
 @pytest.mark.parametrize("protocol", ["grpc", pytest.param("http", marks=pytest.mark.slow)])
 @pytest.mark.alone
 def test_leader_kills_raise_no_alarm(tmp_path, protocol):
@@ -79,15 +85,15 @@ def test_leader_kills_raise_no_alarm(tmp_path, protocol):
 
 def test_a_revoked_lease_fails_the_run_and_its_offline_check(etcd, tmp_path):
     flags = [*workload(tmp_path, more='lease_ttl = "60s"'), "--duration", "3", "--workers", "1", "--report", "html"]
-    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+    with hosted(["--headless", "--json", *etcd.flags, *flags], tmp_path) as program:
         program.wait_said("both started")
         victim = max(etcd.contents()[1], key=int)
         assert etcd.post("lease/revoke", ID=victim)
-        found = findings(program, 5)
+        found = findings_by_check(program, 5)
     assert found["leases"]["metrics"]["revoked_early"] == 1
     assert found["watches"]["status"] == "passed"
     assert etcd.contents() == UNTOUCHED
-    again = run(["check", "latest", "--json"], tmp_path)
+    again = run_hosted(["check", "latest", "--json"], tmp_path)
     assert again.returncode == 5, again.stderr
     offline = {finding["check"]: finding for finding in json.loads(again.stdout)["findings"]}
     assert all(found[check].items() <= offline[check].items() for check in ("leases", "watches"))
@@ -105,31 +111,33 @@ def test_nothing_is_left_after_an_interruption_or_clean(etcd, tmp_path, ending):
         assert program.wait_end() == (130 if ending == signal.SIGINT else -9)
         wait_for(lambda: not program.family(), "its processes have ended")
     if ending == signal.SIGKILL:
-        assert run(["clean", *etcd.flags, "--yes"], tmp_path).returncode == 0
+        assert run_hosted(["clean", *etcd.flags, "--yes"], tmp_path).returncode == 0
     assert etcd.contents() == UNTOUCHED
 
 
-def stream_process(program):
-    return next(child for child in program.family() if "confman_tui.observer.stream_process" in child.cmdline())
+def stream_process():
+    """Return the process that holds the watches and leases of a hosted program."""
+    running_children = (child for child in psutil.Process().children() if runs(child.pid))
+    return next(child for child in running_children if "confman_tui.observer.stream_process" in child.cmdline())
 
 
 def test_leases_that_were_not_renewed_are_no_violation(etcd, tmp_path):
     flags = [*workload(tmp_path, more='lease_ttl = "2s"'), "--duration", "3"]
-    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+    with hosted(["--headless", "--json", *etcd.flags, *flags], tmp_path) as program:
         program.wait_said("both started")
-        stream_process(program).suspend()
+        stream_process().suspend()
         wait_for(lambda: etcd.contents()[1] == {"7"}, "the leases have expired")
-        stream_process(program).resume()
-        leases = findings(program)["leases"]
+        stream_process().resume()
+        leases = findings_by_check(program, 0)["leases"]
     assert (leases["status"], leases["metrics"]["expired"], leases["metrics"]["revoked_early"]) == ("warning", 6, 0)
     assert etcd.contents() == UNTOUCHED
 
 
 def test_without_their_process_both_checks_are_inconclusive(etcd, tmp_path):
-    with running(["--headless", *etcd.flags, *workload(tmp_path), "--duration", "2"], tmp_path) as program:
+    with hosted(["--headless", "--json", *etcd.flags, *workload(tmp_path), "--duration", "2"], tmp_path) as program:
         program.wait_said("both started")
-        stream_process(program).kill()
-        found = findings(program, 11)
+        stream_process().kill()
+        found = findings_by_check(program, 11)
     assert found["watches"]["status"] == found["leases"]["status"] == "inconclusive"
     assert etcd.contents() == UNTOUCHED
 
@@ -189,7 +197,7 @@ def test_watchers_that_would_use_up_the_gateways_streams_are_refused(tmp_path, m
     flags = ["--headless", "--scenario", "watch-10u", "--duration", "1", "--protocol", "http", "--poll-timeout", "2s"]
     with etcd_members(steady=True) as cluster:
         flags += ["--nodes", ",".join(cluster.urls)]
-        refused, fitting = (run([*flags, "--users", users], tmp_path) for users in ("30", "18"))
+        refused, fitting = (run_hosted([*flags, "--users", users], tmp_path) for users in ("30", "18"))
     assert (refused.returncode, fitting.returncode) == (2, 0), fitting.stderr
     assert "(etcd's --max-concurrent-streams); use --protocol grpc, or at most 18 watchers" in refused.stderr
     assert "unresponsive" not in refused.stderr + fitting.stderr

@@ -8,7 +8,8 @@ import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
 from tests.support.etcd_members import STEADY_MS
-from tests.support.program import StartedProgram, run
+from tests.support.hosted_program import hosted, run_hosted
+from tests.support.program import run
 from tests.support.waiting import DEADLINE_S, wait_for
 from tests.support.workloads import ON_EVERY_SYSTEM, finding, run_without_failures, workload_flags
 
@@ -39,14 +40,14 @@ def etcd():
 
 @pytest.mark.parametrize("flags", [["--protocol", "http"], ["--workers", "2"]])
 def test_every_operation_succeeds_and_no_key_is_left(etcd, tmp_path, flags):
-    run_without_failures(tmp_path, OPERATIONS, *etcd.flags, *flags)
+    run_without_failures(tmp_path, OPERATIONS, *etcd.flags, "--duration", "1", *flags)
     assert "kvs" not in etcd.under(b"bench-")
 
 
 def test_overwrites_beyond_the_quota_are_refused_before_any_write(etcd, tmp_path):
     revision = etcd.under(b"bench-")["header"]["revision"]
     flags = workload_flags(tmp_path, ["overwrite"], rate=100, duration="24h", value_size="10KB")
-    done = run(["--headless", *flags, *etcd.flags], tmp_path)
+    done = run_hosted(["--headless", *flags, *etcd.flags], tmp_path)
     assert (done.returncode, "quota" in done.stderr) == (2, True), done.stderr
     assert etcd.under(b"bench-")["header"]["revision"] == revision
 
@@ -56,18 +57,13 @@ def test_a_counter_that_is_changed_behind_the_users_backs_fails_the_run(etcd, tm
     def counted():
         return [one for one in etcd.under(b"bench-small-912/").get("kvs", ()) if int(one["version"]) > 3]
 
-    program = StartedProgram(
-        ["--headless", "--json", "--scenario", "cas-10u", "--duration", "3", *etcd.flags], tmp_path
-    )
-    try:
+    flags = ["--headless", "--json", "--scenario", "cas-10u", "--rate", "60", "--duration", "3", *etcd.flags]
+    with hosted(flags, tmp_path) as program:
         wait_for(counted, "a counter above 3")
         etcd.call("put", key=b64decode(counted()[0]["key"]), value=planted)
-        assert program.wait_end(DEADLINE_S) == 5, program.said()
-    finally:
-        program.process.kill()
-    (row,) = json.loads(program.output.read_text())["scenarios"]
+        row = program.scenario(exit_code=5)
     assert finding(row, "counters")["metrics"][violation] > 0
-    again = run(["check", row["run_id"], "--json"], tmp_path)
+    again = run_hosted(["check", row["run_id"], "--json"], tmp_path)
     assert again.returncode == 5, again.stderr
     assert finding(json.loads(again.stdout), "counters")["metrics"] == finding(row, "counters")["metrics"]
 
