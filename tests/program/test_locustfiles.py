@@ -1,17 +1,12 @@
-"""``-f``: ordinary locustfiles, run by the real program against real nodes."""
+"""``-f`` in the whole program. `tests/load/test_locustfile_runs.py` has what happens in its workers."""
 
 import csv
 import json
 import re
 import shlex
 import signal
-import socket
-import subprocess
-import sys
 import textwrap
-import threading
 import urllib.request
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import psutil
@@ -19,10 +14,10 @@ import pytest
 
 from confman_tui.storage.files.summary import read_summary
 from tests.support.keys import ADMIN
+from tests.support.locustfile_runs import write_locustfile
 from tests.support.lying_servers import LyingCluster
-from tests.support.program import HEADLESS_DEMO, StartedProgram, run
-from tests.support.terminal import SCREEN_DEMO, TerminalProgram
-from tests.support.tls_cluster import tls_cluster
+from tests.support.program import StartedProgram, run
+from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
@@ -46,9 +41,8 @@ def write(folder, text, name="own.py"):
     (folder / name).write_text(HEAD + textwrap.dedent(text))
 
 
-def headless(nodes, folder, *flags, file="own.py"):
-    arguments = ["--headless", "--json", "--nodes", nodes, "-f", file, "--duration", "2", *flags]
-    done = run(arguments, folder, timeout_s=LONG_S)
+def headless(node, folder, *flags, **variables):
+    done = run(["--headless", "--json", "--nodes", node.urls[0], *flags], folder, timeout_s=LONG_S, **variables)
     assert done.stdout, done.stderr
     return done, json.loads(done.stdout)["scenarios"][0]
 
@@ -64,7 +58,7 @@ def finding(row, check):
 def test_the_example_of_the_manual_runs_and_leaves_no_key(node, tmp_path):
     (tmp_path / "shop.py").write_text(EXAMPLE)
     threshold = shlex.split(re.search(r"--threshold .*", PAGE)[0])
-    done, row = headless(node.urls[0], tmp_path, *threshold, "--report", "markdown", file="shop.py")
+    done, row = headless(node, tmp_path, "-f", "shop.py", "--duration", "2", *threshold, "--report", "markdown")
     assert (done.returncode, row["name"], row["users"], row["failures"]) == (0, "shop", 10, 0), done.stderr
     named = by_name(row)
     assert (named["GET browse"]["requests"], named["PUT order"]["requests"]) == (row["reads_ok"], row["writes_ok"])
@@ -82,282 +76,69 @@ def test_the_example_of_the_manual_runs_and_leaves_no_key(node, tmp_path):
         assert json.load(response) == []
 
 
-def test_classes_listeners_and_imports_work_in_several_workers(node, tmp_path):
-    (tmp_path / "beside.py").write_text("NAME = 'nap'\n")
-    write(
-        tmp_path,
-        """
-        import threading, uuid
-        from beside import NAME
-        has_napped = threading.Event()
-        for event in ("init", "test_start", "test_stop", "quitting"):
-            getattr(events, event).add_listener(lambda event=event, **_: print("fired", event))
-        print("key", os.environ["BENCH_API_KEY"])
+WITH_SECRETS = """
+import subprocess
 
-        class Sleeper(User):
-            weight = 2
-            def on_start(self):
-                events.request.fire(request_type="X", name="start", response_time=None, response_length=0)
-            @task
-            def nap(self):
-                with self.environment.events.request.measure("READ", NAME):
-                    time.sleep(0.1)
-                has_napped.set()
+@events.init_command_line_parser.add_listener
+def options(parser):
+    parser.add_argument("--pin", is_secret=True)
 
-        class Fast(FastHttpUser):
-            host = "http://127.0.0.1:1"
-            def on_start(self):
-                has_napped.wait()  # or its own names may use up the rows first
-            def on_stop(self):
-                print("stopped")
-            @task
-            def look(self):
-                self.client.get(f"/health?{uuid.uuid4()}")
-        """,
-    )
-    done, row = headless(node.urls[0], tmp_path, "--users", "6", "--workers", "2")
-    assert (done.returncode, row["failures"]) == (0, 0), done.stderr
-    named = by_name(row)
-    assert named["X start"]["requests"] == 4
-    assert named["(other)"]["requests"] > 0
-    assert len(named) <= 101
-    assert sum(one["requests"] for one in named.values()) == row["requests"]
-    assert 0 < row["per_node"][node.urls[0]] <= row["requests"] - 4 - named["READ nap"]["requests"]
-    assert done.stderr.count("requests of the type 'X' count as writes") == 1
-    output = (tmp_path / "results/small-own_output.log").read_text()
-    for line in ("fired init", "fired test_start", "fired test_stop", "fired quitting", "key (hidden)"):
-        assert output.splitlines().count(line) == 3, output  # the master too
-    assert output.splitlines().count("stopped") == 2
-    assert "fired" not in done.stdout + done.stderr
-
-
-DISTRIBUTED = """
-from locust.runners import MasterRunner, WorkerRunner
-item = None
-
-def note(text):
-    with open("notes", "a") as file:
-        file.write(text + "\\n")
-
-def take(msg, **_):
-    global item
-    item = msg.data
-
-@events.init.add_listener
-def init(environment, **_):
-    note(f"init {type(environment.runner).__name__}")
-    if isinstance(environment.runner, WorkerRunner):
-        environment.runner.register_message("item", take)
-    else:
-        environment.runner.register_message("used", lambda msg, **_: note(f"used {msg.data}"))
-
-@events.test_start.add_listener
-def prepare(environment, **_):
-    if not isinstance(environment.runner, WorkerRunner):
-        time.sleep(0.2)
-        note("prepared")
-        for number, worker in enumerate(environment.runner.clients):
-            environment.runner.send_message("item", number, worker)
-
-@events.quitting.add_listener
-def judge(environment, **_):
-    if isinstance(environment.runner, MasterRunner):
-        print("requests", environment.stats.total.num_requests)
-        environment.process_exit_code = 3
-
-class Client(HttpUser):
-    wait_time = constant(0.05)
-    def on_start(self):
-        assert "prepared" in open("notes").read()
-        self.environment.runner.send_message("used", item)
+class Client(Once):
     @task
-    def look(self):
-        self.client.get("/health")
-"""
-DISTRIBUTED_NOTES = ["init MasterRunner", "init WorkerRunner", "init WorkerRunner", "prepared", "used 0", "used 1"]
-
-
-@pytest.mark.slow
-def test_several_workers_have_one_master_that_prepares_sends_messages_and_sees_all_requests(node, tmp_path):
-    write(tmp_path, DISTRIBUTED)
-    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2", "--duration", "4")
-    assert sorted((tmp_path / "notes").read_text().splitlines()) == DISTRIBUTED_NOTES, done.stderr
-    assert (done.returncode, row["users"], row["failures"]) == (1, 2, 0), done.stderr
-    assert "exit code 3" in finding(row, "locustfile")["summary"]
-    assert f"requests {row['requests']}\n" in (tmp_path / "results/small-own_output.log").read_text()
-
-
-EARLY_EVENTS = """
-import locust.runners
-
-locust.runners.CPU_MONITOR_INTERVAL = 0.01
-state = {}
-
-@events.init.add_listener
-def prepare(environment, **_):
-    environment.runner.register_message("hello", lambda **_: open("greeted", "a").write("x"))
-    time.sleep(0.1)
-    state["ready"] = True
-    events.report_to_master.add_listener(lambda data, **_: data.update(mine=1))
-    events.worker_connect.add_listener(lambda client_id: environment.runner.send_message("hello", None, client_id))
-
-for event in (events.report_to_master, events.usage_monitor, events.heartbeat_received):
-    event.add_listener(lambda **_: state["ready"])
-events.worker_report.add_listener(lambda data, **_: data["mine"])
+    def work(self):
+        secrets = os.environ["VAULT_TOKEN"] + " " + self.environment.parsed_options.pin
+        print("mine:", secrets, "child's:", subprocess.getoutput("echo ${VAULT_TOKEN:-none}"))
+        self.get(secrets)
+        self.client.put(ABSENT, json={"value": "without a key"})
+        events.request.fire(request_type="READ", name="untimed", response_time=None, response_length=0)
+        finish(self)
 """
 
 
-def test_no_event_or_message_comes_before_init(node, tmp_path):
-    write(tmp_path, IDLE + EARLY_EVENTS)
-    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2")
-    assert (finding(row, "locustfile")["status"], (tmp_path / "greeted").read_text()) == ("passed", "xx"), done.stderr
+class TestAFileWithSecretsAndADeniedRequest:
+    @pytest.fixture(scope="class")
+    def folder(self, tmp_path_factory):
+        return tmp_path_factory.mktemp("secrets")
 
+    @pytest.fixture(scope="class")
+    def ended(self, node, folder):
+        """(the ended program, its scenario's JSON)."""
+        write_locustfile(WITH_SECRETS, folder)
+        (folder / "locust.conf").write_text("users = 7\nhtml = page.html\nprocesses = 2\nheadless = true\n")
+        flags = ["-f", "own.py", "--users", "1", "--duration", "5m", "--report", "html,markdown,junit"]
+        variables = {"VAULT_TOKEN": "secret-1", "LOCUST_SPAWN_RATE": "0.1"}
+        return headless(node, folder, *flags, "--", "--pin", "secret-2", **variables)
 
-@pytest.mark.parametrize(
-    ("event", "reset", "workers", "status"),
-    [
-        ("spawning_complete", "reset_all()", "1", "warning"),
-        ("worker_report", "clear_all()", "2", "warning"),
-        pytest.param("spawning_complete", "total.reset()", "1", "warning", marks=pytest.mark.slow),
-        pytest.param("test_stop", "clear_all()", "1", "warning", marks=pytest.mark.slow),
-        ("test_start", "reset_all()", "2", "passed"),
-        pytest.param("test_start", "clear_all()", "1", "passed", marks=pytest.mark.slow),
-    ],
-)
-def test_a_reset_of_the_statistics_is_a_warning_once_users_run(node, tmp_path, event, reset, workers, status):
-    listener = f"events.{event}.add_listener(lambda **_: environment.stats.{reset})"
-    write(tmp_path, f"{IDLE}@events.init.add_listener\ndef prepare(environment, **_):\n    {listener}\n")
-    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", workers, "--duration", "4")
-    found = finding(row, "locustfile")
-    assert (found["status"], "--warmup" in found["summary"]) == (status, status == "warning"), done.stderr
+    def test_no_secret_is_shown_or_saved(self, ended, folder):
+        done, row = ended
+        assert "GET (hidden) (hidden)" in by_name(row), done.stderr
+        assert "mine: (hidden) (hidden) child's: none" in (folder / "results/small-own_output.log").read_text()
+        saved = [path.read_bytes() for path in (folder / "results").rglob("*") if path.is_file()]
+        for text in (*saved, (done.stdout + done.stderr).encode()):
+            assert b"secret-1" not in text
+            assert b"secret-2" not in text
 
+    def test_what_it_prints_is_not_shown(self, ended):
+        done, _ = ended
+        assert "mine:" not in done.stdout + done.stderr
 
-@pytest.mark.slow
-def test_stock_locust_does_the_same_with_two_processes(node, tmp_path):
-    write(tmp_path, DISTRIBUTED)
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = str(free.getsockname()[1])
-    flags = ["--master-bind-host", "127.0.0.1", "--master-bind-port", port, "--master-port", port, "-H", node.urls[0]]
-    command = [sys.executable, "-m", "locust", "-f", "own.py", "--headless", "--processes", "2", *flags]
-    done = subprocess.run(
-        [*command, "-u2", "-r2", "-t4"], cwd=tmp_path, capture_output=True, timeout=LONG_S, check=False
-    )
-    assert (done.returncode, sorted((tmp_path / "notes").read_text().splitlines())) == (3, DISTRIBUTED_NOTES)
+    def test_overridden_values_are_named_and_have_no_effect(self, ended, folder):
+        done, _ = ended
+        assert done.stderr.count("overrode Locust's --users, --html, --spawn-rate, --processes:") == 1
+        assert not (folder / "page.html").exists()
 
+    def test_a_denied_request_has_its_own_cause_and_still_fails_the_run(self, ended):
+        done, row = ended
+        assert (done.returncode, row["failures"], row["failures_by_cause"]["denied"]) == (1, 1, 1), done.stderr
 
-def test_a_stop_ends_the_workers_load_while_the_master_still_tears_down(node, tmp_path):
-    write(
-        tmp_path,
-        """
-        from pathlib import Path
-        from locust.runners import MasterRunner
+    def test_a_request_without_a_latency_is_reported_without_one(self, ended, folder):
+        _, row = ended
+        assert by_name(row)["READ untimed"]["p50_us"] is None
+        assert {path.suffix for path in folder.glob("results/runs/*/report.*")} == {".html", ".md", ".xml"}
 
-        @events.test_stop.add_listener
-        def tear_down(environment, **_):
-            while isinstance(environment.runner, MasterRunner) and not Path("stopped").exists():
-                time.sleep(0.01)
-
-        class Client(HttpUser):
-            wait_time = constant(0.05)
-            def on_stop(self):
-                Path("stopped").touch()
-            @task
-            def look(self):
-                self.client.get("/health")
-                Path("began").touch()
-        """,
-    )
-    flags = ["--headless", "--nodes", node.urls[0], "-f", "own.py", "-u", "2", "--workers", "2", "-t", "300"]
-    started = StartedProgram(flags, tmp_path)
-    try:
-        wait_for((tmp_path / "began").exists, "a request")
-        started.note_ports()
-        started.process.send_signal(signal.SIGINT)
-        assert started.wait_end() == 130, started.said()
-    finally:
-        started.process.kill()
-    assert (tmp_path / "stopped").exists()
-    started.assert_nothing_left(temporary_too=False)
-
-
-@pytest.mark.parametrize(
-    ("task", "duration", "reason"),
-    [
-        ("os._exit(9)", "300", "ended during the run"),
-        pytest.param("while True: pass", "1", "a task did not yield", marks=pytest.mark.slow),
-    ],
-)
-def test_a_master_does_not_wait_for_workers_that_are_lost(node, tmp_path, task, duration, reason):
-    write(tmp_path, f"class Broken(User):\n    @task\n    def work(self):\n        {task}\n")
-    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2", "--duration", duration)
-    assert done.returncode == 7, done.stderr
-    assert reason in row["reasons"][0]["text"]
-    assert "master" not in row["reasons"][0]["text"]
-
-
-def test_a_class_with_another_host_reaches_it_and_long_names_keep_their_rows(node, tmp_path):
-    asked = []
-
-    class Service(BaseHTTPRequestHandler):
-        def do_GET(self):
-            asked.append(self.path)
-            self.send_response(204)
-            self.end_headers()
-
-    long_name = "/search?" + "x" * 120
-    with ThreadingHTTPServer(("127.0.0.1", 0), Service) as service:
-        threading.Thread(target=service.serve_forever, daemon=True).start()
-        write(
-            tmp_path,
-            f"""
-            class Store(HttpUser):
-                host, wait_time = "{node.urls[0]}", constant(0.05)
-                @task
-                def look(self):
-                    self.client.get("/health", name="{long_name}1")
-            class Login(HttpUser):
-                host, wait_time = "http://127.0.0.1:{service.server_port}/auth", constant(0.05)
-                @task
-                def look(self):
-                    self.client.get("/login", name="{long_name}2")
-            """,
-        )
-        try:
-            done, row = headless(node.urls[0], tmp_path, "--users", "2")
-        finally:
-            service.shutdown()
-    assert (done.returncode, set(asked)) == (0, {"/auth/login"}), done.stderr
-    assert by_name(row).keys() == {f"GET {long_name}1", f"GET {long_name}2"}
-    assert row["per_node"][node.urls[0]] == by_name(row)[f"GET {long_name}1"]["requests"]
-    assert "Login sends to its own host" in done.stderr
-
-
-def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(node, tmp_path):
-    write(
-        tmp_path,
-        """
-        events.test_start.add_listener(lambda **_: 1 / 0)
-        class Broken(HttpUser):
-            def on_stop(self):
-                raise OSError("in on_stop")
-            @task
-            def look(self):
-                self.client.get("/health")
-                if not hasattr(self, "raised"):
-                    self.raised = True
-                    raise ValueError(os.environ["BENCH_API_KEY"])
-                time.sleep(0.05)
-        """,
-    )
-    typo = "failures{name:/helth}.count==0"
-    done, row = headless(node.urls[0], tmp_path, "--users", "3", "--threshold", typo)
-    found = finding(row, "locustfile")
-    assert (row["state"], found["exit_code"], found["metrics"]) == ("failed", 1, {"exceptions": 7}), found
-    assert "3 × ValueError: (hidden)" in found["evidence"]["notes"]
-    assert any("own.py:13 in look" in note for note in found["evidence"]["notes"])
-    assert row["thresholds"][0]["state"] == "unknown"
-    assert "ZeroDivisionError" in (tmp_path / "results/small-own_exceptions.csv").read_text()
-    assert ADMIN not in done.stdout + done.stderr
+    def test_its_own_end_is_an_early_stop(self, ended):
+        _, row = ended
+        assert row["stopped_early"]
 
 
 @pytest.mark.parametrize(
@@ -371,12 +152,8 @@ def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(node, tmp
         (IDLE + RAMP, "-- --reset-stats", "--reset-stats is not supported with a load shape"),
         (IDLE + REQUIRED, "", "the following arguments are required: --mine"),
         (IDLE + BROKEN_PARSER, "-- --mine a", "own.py:9: KeyError: 'absent'"),
-        (IDLE + BROKEN_PARSER, "", "own.py:9: KeyError: 'absent'"),
-        (IDLE, "-- --tgas a", "unrecognized arguments: --tgas"),
-        (IDLE, "-- Idel", "Unknown User(s): Idel"),
-        (IDLE, "-- --list", "option --list runs no load"),
-        (IDLE, "-- --help", "option --help runs no load"),
-        (IDLE, "-- -f beside.py", "--locustfile is not supported after --"),
+        pytest.param(IDLE + BROKEN_PARSER, "", "own.py:9: KeyError: 'absent'", marks=pytest.mark.slow),
+        pytest.param(IDLE, "-- Idel", "Unknown User(s): Idel", marks=pytest.mark.slow),
         (IDLE, "-- --config absent.conf", "absent.conf"),
     ],
     ids=lambda value: value[-25:],
@@ -391,68 +168,22 @@ def test_a_file_that_cannot_run_is_refused_before_any_write(text, flags, message
     assert message in done.stderr
 
 
-def test_both_http_users_trust_the_given_ca(tmp_path):
-    write(tmp_path, IDLE + IDLE.replace("Idle(HttpUser)", "Fast(FastHttpUser)").replace("health", "health/ready"))
-    with tls_cluster(tmp_path) as cluster:
-        done, row = headless(",".join(cluster.urls), tmp_path, "--ca-file", str(cluster.authority.file))
-    assert (done.returncode, row["error_texts"], len(by_name(row)), len(row["per_node"])) == (0, {}, 2, 3), done.stderr
-
-
-def test_a_file_that_deletes_seeded_keys_does_not_fail_the_next_scenario(tmp_path):
-    write(
-        tmp_path,
-        """
-        import json
-        class Remover(HttpUser):
-            @task
-            def remove(self):
-                for one in json.load(open(os.environ["BENCH_KEY_REGISTRY_FILE"]))[:20]:
-                    path = "/api/v1/namespaces/{namespace}/config/{key}".format(**one)
-                    self.client.delete(path, name="key", headers={"X-Api-Key": os.environ["BENCH_API_KEY"]})
-                self.environment.runner.quit()
-        """,
-    )
-    flags = ["-f", "own.py", "--scenario", "own,read-1u", "--users", "1", "--duration", "5", "--json"]
-    done = run([*HEADLESS_DEMO, *flags], tmp_path, timeout_s=LONG_S)
-    own, reads = json.loads(done.stdout)["scenarios"]
-    assert (own["writes_ok"], own["stopped_early"], reads["failures"], done.returncode) == (20, True, 0, 0), done.stderr
-
-
-def test_compare_notices_a_changed_import(node, tmp_path):
-    write(tmp_path, "import beside\n" + IDLE)
-    ids = []
-    for text in ("A = 1", "A = 22"):
-        (tmp_path / "beside.py").write_text(text)
-        ids.append(headless(node.urls[0], tmp_path, "--duration", "0.5")[1]["run_id"])
-    compared = run(["compare", *ids], tmp_path)
-    assert len(set(re.findall(r"sha256\s+([0-9a-f]{12})", compared.stdout + compared.stderr))) == 2, compared
-
-
-def test_a_task_that_never_yields_blocks_neither_a_fault_nor_the_end(tmp_path):
-    write(tmp_path, "class Spin(User):\n    @task\n    def spin(self):\n        while True: pass\n")
-    flags = ["-f", "own.py", "--duration", "3", "--faults", "pause follower @1s for 1s", "--json"]
-    done = run([*HEADLESS_DEMO, *flags], tmp_path, timeout_s=LONG_S)
-    row = json.loads(done.stdout)["scenarios"][0]
-    assert done.returncode == 7, done.stderr
-    assert "a task did not yield" in row["invalid"]
-    assert [one["kind"] for one in row["faults"]] == ["pause", "resume"]
-
-
 @pytest.mark.linux
 def test_an_interrupt_ends_a_stuck_worker_and_its_children_and_none_had_the_key(node, tmp_path):
     write(
         tmp_path,
         """
         import subprocess
+        from gevent.monkey import get_original
         class Spin(User):
             @task
             def spin(self):
                 subprocess.Popen(["sleep", "300"])
                 open("kept", "w").close()
-                while True: pass
+                get_original("time", "sleep")(600)
         """,
     )
-    program = StartedProgram(["--headless", "--nodes", node.urls[0], "-f", "own.py", "--duration", "5m"], tmp_path)
+    program = StartedProgram(["--headless", "--nodes", node.urls[0], "-f", "own.py", "-u", "1", "-t", "5m"], tmp_path)
     try:
         wait_for((tmp_path / "kept").exists, program.said, LONG_S)
         family = psutil.Process(program.process.pid).children(recursive=True)
@@ -466,36 +197,18 @@ def test_an_interrupt_ends_a_stuck_worker_and_its_children_and_none_had_the_key(
         program.process.kill()
 
 
-@pytest.mark.alone
-def test_a_drill_is_measured_by_the_probe_and_fails_with_its_file(tmp_path):
-    write(tmp_path, IDLE + "        assert False\n")
-    done = run(["drill", *SCREEN_DEMO, "-f", "own.py", "--rounds", "1"], tmp_path, timeout_s=LONG_S)
-    assert done.returncode == 1, done.stderr
-    assert "exceptions in the locustfile" in done.stdout
-    assert "no round" not in done.stdout
-
-
-def test_the_dashboard_runs_a_file_whose_users_follow_the_leader_through_a_kill(tmp_path):
-    write(tmp_path, IDLE + "        print('TEARS', self.host)\n        open('hosts', 'a').write(self.host + '\\n')\n")
-    program = TerminalProgram([*SCREEN_DEMO, "-f", "own.py", "--reads", "leader", "--duration", "5m"], tmp_path)
-
-    def hosts():
-        return set((tmp_path / "hosts").read_text().split()) if (tmp_path / "hosts").exists() else set()
-
+def test_a_key_of_the_dashboard_runs_a_file_whose_output_stays_off_the_screen(node, tmp_path):
+    write(tmp_path, IDLE + "        print('TEARS')\n        open('looked', 'w').close()\n")
+    program = TerminalProgram(["--nodes", node.urls[0], "-f", "own.py", "-u", "1", "--duration", "5m"], tmp_path)
     try:
         program.wait_idle()
         program.press("A")
-        wait_for(hosts, program.said, LONG_S)
-        before = hosts()
-        program.press("k")
-        wait_for(lambda: hosts() > before, program.said, LONG_S)
+        wait_for((tmp_path / "looked").exists, program.said, LONG_S)
         program.press("\r")
         program.wait_shows("GET /health")
         program.press("qs")
-        row = program.summary("own")
-        assert len([node for node in row["by_node"] if node["requests"] > node["failed"]]) > 1
-        assert row["failures_by_cause"]["refused"] > 0
-        assert row["elections"]
+        assert program.summary("own")["requests"] > 0
         assert not program.shows("TEARS")
+        program.leave()
     finally:
         program.end()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
 from dataclasses import dataclass, field
 
 HEAD = """
@@ -66,10 +65,6 @@ class Habit:
     users: int = 1
     sets_host: bool = False
     """Whether stock Locust runs without ``--host``. The variable NODE has the node's URL."""
-
-    @property
-    def all_files(self) -> dict[str, str]:
-        return {"own.py": HEAD + textwrap.dedent(self.source), **self.files}
 
 
 HABITS = {
@@ -224,14 +219,6 @@ HABITS = {
         {"READ send": (4, 1)},
         exit_code=1,
     ),
-}
-MORE_HABITS = {
-    "tags in a variable": Habit(TAGGED, {"GET read": (1, 0)}, variables={"LOCUST_TAGS": "safe"}),
-    "tags after --": Habit(TAGGED, {"GET read": (1, 0)}, arguments=("-E", "destructive")),
-    "tags in another file": Habit(
-        TAGGED, {"GET read": (1, 0)}, arguments=("--config", "ci.conf"), files={"ci.conf": "tags = [safe]\n"}
-    ),
-    "tags in the home folder": Habit(TAGGED, {"GET read": (1, 0)}, files={".locust.conf": "tags = safe\n"}),
     "classes in a variable": Habit(
         CLASSES, {"GET Writer": (2, 0)}, variables={"LOCUST_USER_CLASSES": "Writer"}, users=2
     ),
@@ -254,6 +241,24 @@ MORE_HABITS = {
         files={"locust.conf": "host = $NODE/health\nusers = 7\nrun-time = 1h\n"},
         sets_host=True,
     ),
+    "statistics reset after spawning": Habit(
+        FAILING.replace('self.get("bad", ABSENT); ', "")
+        + """
+    @events.test_start.add_listener
+    def prepare(**_):
+        events.request.fire(request_type="PUT", name="setup", response_time=1, response_length=0, exception="no")
+        """,
+        {"GET good": (9, 0)},
+        arguments=("--reset-stats",),
+    ),
+}
+MORE_HABITS = {
+    "tags in a variable": Habit(TAGGED, {"GET read": (1, 0)}, variables={"LOCUST_TAGS": "safe"}),
+    "tags after --": Habit(TAGGED, {"GET read": (1, 0)}, arguments=("-E", "destructive")),
+    "tags in another file": Habit(
+        TAGGED, {"GET read": (1, 0)}, arguments=("--config", "ci.conf"), files={"ci.conf": "tags = [safe]\n"}
+    ),
+    "tags in the home folder": Habit(TAGGED, {"GET read": (1, 0)}, files={".locust.conf": "tags = safe\n"}),
     "an exception in a task": Habit(
         """
         class Client(Once):
@@ -268,14 +273,5 @@ MORE_HABITS = {
         {"GET look": (1, 0)},
         exit_code=1,
     ),
-    "statistics reset after spawning": Habit(
-        FAILING.replace('self.get("bad", ABSENT); ', "")
-        + """
-    @events.test_start.add_listener
-    def prepare(**_):
-        events.request.fire(request_type="PUT", name="setup", response_time=1, response_length=0, exception="no")
-        """,
-        {"GET good": (9, 0)},
-        arguments=("--reset-stats",),
-    ),
 }
+"""Further variants of habits that other tests have."""
