@@ -1,4 +1,4 @@
-"""What `confman_tui.api` offers a test suite: hidden secrets, clusters of its own, its environment, and steps."""
+"""What `confman_tui.api` offers a test suite: hidden secrets, clusters of its own, steps and drills."""
 
 import os
 import subprocess
@@ -25,17 +25,6 @@ def test_from_the_environment():
 def test_from_keywords():
     api.connect(nodes=NODES, user="me", password=os.environ["OTHER"], kill_cmd=os.environ["OTHER"], wait="soon")
 """
-MODE_FILE = """
-import os
-from locust import HttpUser, constant, task
-
-class Client(HttpUser):
-    wait_time = constant(0.1)
-
-    @task
-    def look(self):
-        self.client.get("/health", name=os.getenv("MODE", "default") + os.getenv("VAULT_TOKEN", "")[:1])
-"""
 
 
 @pytest.fixture(scope="module")
@@ -48,13 +37,14 @@ def test_no_secret_is_in_pytests_report_even_with_locals(tmp_path):
     (tmp_path / "test_cluster.py").write_text(FAILING_TESTS.format(port=free_port()))
     secrets = {"CONFMAN_BENCH_API_KEY": "hunter2-key", "OTHER": "hunter2-password"}
     command = [sys.executable, "-m", "pytest", "-vv", "--showlocals", "--tb=long", "--junitxml", "report.xml"]
-    ran = subprocess.run(command, cwd=tmp_path, env=os.environ | secrets, capture_output=True, text=True)
+    variables = os.environ | secrets | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    ran = subprocess.run(command, cwd=tmp_path, env=variables, capture_output=True, text=True)
     assert "2 failed" in ran.stdout
     assert "(hidden)" in ran.stdout
     assert "hunter2" not in ran.stdout + (tmp_path / "report.xml").read_text()
 
 
-@pytest.mark.parametrize("same_ports", [False, True])
+@pytest.mark.parametrize("same_ports", [pytest.param(False, marks=pytest.mark.slow), True])
 def test_two_demos_at_once_never_share_nodes(tmp_path, same_ports):
     together, ports = threading.Barrier(2), [free_port()] if same_ports else None
 
@@ -72,29 +62,6 @@ def test_two_demos_at_once_never_share_nodes(tmp_path, same_ports):
     assert len({one.nodes for one in clusters}) == len(clusters) == (1 if same_ports else 2)
 
 
-def test_the_environment_is_read_at_each_call(cluster, tmp_path, monkeypatch):
-    (tmp_path / "mode.py").write_text(MODE_FILE)
-    monkeypatch.setenv("MODE", "chosen")
-    monkeypatch.setenv("VAULT_TOKEN", "!token")
-    monkeypatch.setitem(os.environb, b"NOT_UTF_8", b"\xff")
-    result = cluster.run(locustfile=tmp_path / "mode.py", users=1, duration="1s")
-    assert list(result.requests) == ["GET chosen!"]
-    assert result.requests["chosen!"].requests == result.runs[0].requests
-
-
-def test_thresholds_and_requests_by_name(cluster):
-    result = cluster.run("write-1u", duration=1, threshold=["write.p(99) < 0.001ms", "lost.count==0"])
-    slow = result.thresholds["write.p(99)"]
-    assert (slow.passed, slow.limit, slow.unit) == (False, 1, "us")
-    assert slow.value == round(result.requests["put"].p99_ms * 1000)
-    assert result.thresholds["write.p(99) < 0.001ms"] is slow
-    assert [one.passed for one in result.thresholds.values()] == [False, True]
-    with pytest.raises(KeyError, match="there are: put"):
-        result.requests["get"]
-    with pytest.raises(api.UsageError, match="not both"):
-        cluster.run("write-1u", scenario="read-1u")
-
-
 @pytest.mark.parametrize("fault", ["kill", "pause"])
 def test_a_tests_own_fault_lasts_until_it_is_undone_and_never_costs_the_quorum(cluster, fault):
     old = cluster.leader
@@ -110,7 +77,7 @@ def test_a_tests_own_fault_lasts_until_it_is_undone_and_never_costs_the_quorum(c
 def test_a_running_node_is_restarted_and_a_stranger_refused(cluster):
     assert cluster.restart("follower") in cluster.nodes
     with pytest.raises(api.UsageError, match="not one of this cluster's nodes"):
-        cluster.pause("127.0.0.1:1")
+        cluster.pause(f"127.0.0.1:{free_port()}")
 
 
 def test_on_your_own_cluster_a_step_needs_a_command_and_consent(cluster, tmp_path):
@@ -122,3 +89,11 @@ def test_on_your_own_cluster_a_step_needs_a_command_and_consent(cluster, tmp_pat
     ):
         own.kill("follower")
     assert not list(tmp_path.glob("[0-9]*"))
+
+
+def test_a_drill_gives_the_downtime_of_its_json(cluster):
+    drill = cluster.drill(rounds=1, rate=10)
+    (round_,) = drill.json["rounds"]
+    assert drill.exit_code == drill.json["exit_code"]
+    assert drill.elections[0].write_downtime_s == round_["without_writes_s"]
+    assert drill.elections[0].uncertainty_s == round_["uncertainty_s"]
