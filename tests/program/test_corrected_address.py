@@ -9,7 +9,7 @@ from tests.support.terminal import LEFT_ALTERNATE_SCREEN, TerminalProgram
 pytestmark = pytest.mark.heavy
 
 
-@pytest.mark.parametrize("command", [["--duration", "1"], ["watch"]])
+@pytest.mark.parametrize("command", [["--duration", "0.3"], ["watch"]])
 def test_nothing_of_the_wrong_address_stays(tmp_path, command):
     with Server() as server:
         wrong = f"127.0.0.1:{free_port()}"

@@ -65,8 +65,8 @@ def has_paused_node(program):
     return False
 
 
-def test_a_run_goes_on_after_a_bug_in_a_dialog(tmp_path):
-    with program_with_bugs([*SCREEN_DEMO, "--demo-nodes", "1", "--duration", "2"], tmp_path) as program:
+def test_a_run_goes_on_after_a_bug_in_a_dialog(node, tmp_path):
+    with program_with_bugs(["--nodes", node.urls[0], "--duration", "2", "--rate", "10"], tmp_path) as program:
         program.start_writing()
         program.press(BREAK_A_DIALOG)
         program.wait_shows("The view was closed")
@@ -77,7 +77,7 @@ def test_a_run_goes_on_after_a_bug_in_a_dialog(tmp_path):
 
 def test_a_bug_in_the_dashboard_undoes_the_fault_and_checks_the_run(tmp_path):
     steady_demo = ["--demo", "--demo-ports", "auto", "--demo-election-timeout", "3000-6000"]
-    with program_with_bugs([*steady_demo, "--duration", "600"], tmp_path) as program:
+    with program_with_bugs([*steady_demo, "--duration", "600", "--rate", "10"], tmp_path) as program:
         program.start_writing()
         program.press("p")
         wait_for(lambda: has_paused_node(program) or program.shows("y  pause it"), program.said)
@@ -95,7 +95,7 @@ def test_a_bug_in_the_dashboard_undoes_the_fault_and_checks_the_run(tmp_path):
 
 def test_a_bug_in_the_dashboard_leaves_no_key(tmp_path):
     with Server() as server:
-        with program_with_bugs(["--nodes", server.url, "--host", server.url], tmp_path) as program:
+        with program_with_bugs(["--nodes", server.url, "--host", server.url, "--rate", "10"], tmp_path) as program:
             program.start_writing()
             program.press(BREAK_THE_DASHBOARD)
         assert server.control(values=True)["values"] == {}

@@ -112,22 +112,20 @@ def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(
     assert_returned(document, log, folder)
 
 
-def test_a_drill_needs_three_nodes(tmp_path):
-    refused = StartedProgram([*DRILL, "--demo-nodes", "2", "--demo-election-timeout", "150-300"], tmp_path)
-    assert refused.wait_end() == 2
-    assert "at least three nodes" in refused.said()
-    assert "fault:" not in refused.said()
-    refused.assert_nothing_left()
+def test_a_drill_needs_three_nodes(run_here):
+    refused = run_here([*DRILL, "--demo-nodes", "2", "--demo-election-timeout", "150-300"])
+    assert refused.returncode == 2
+    assert "at least three nodes" in refused.stderr
+    assert "fault:" not in refused.stderr
 
 
-def test_faults_on_an_external_cluster_must_be_allowed(node, tmp_path):
-    nodes = ["--nodes", node.urls[0]]
-    refused = StartedProgram(["drill", *nodes], tmp_path)
-    assert refused.wait_end() == 2
-    assert "--allow-faults" in refused.said()
-    last = StartedProgram(["drill", *nodes, "--allow-faults"], tmp_path)
-    assert last.wait_end() == 2, last.said()
-    assert "last live node" in last.said()
+def test_faults_on_an_external_cluster_must_be_allowed(node, run_here):
+    refused = run_here(["drill", "--nodes", node.urls[0]])
+    assert refused.returncode == 2
+    assert "--allow-faults" in refused.stderr
+    last = run_here(["drill", "--nodes", node.urls[0], "--allow-faults"])
+    assert last.returncode == 2, last.stderr
+    assert "last live node" in last.stderr
     assert node.alive(node.urls[0])
 
 
@@ -140,7 +138,7 @@ def test_a_paused_node_of_somebody_elses_cluster_is_resumed_when_the_drill_is_ki
 
     with ready_cluster(3, (800, 1200)) as cluster:
         nodes = ["--nodes", ",".join(cluster.urls), "--allow-faults"]
-        started = StartedProgram(["drill", *nodes, "--fault", "pause"], tmp_path)
+        started = StartedProgram(["drill", *nodes, "--fault", "pause", "--rate", "10"], tmp_path)
         try:
             started.wait_said("fault: pause")
             assert "(pid " in started.said(), "the process is shown before"

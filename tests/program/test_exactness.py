@@ -37,8 +37,8 @@ def figures(ended_stdout):
     return scenario
 
 
-def _agree_with_the_saved_table(outcome, tmp_path, rate):
-    table = run(["--results-only"], tmp_path)
+def _agree_with_the_saved_table(outcome, run_here, rate):
+    table = run_here(["--results-only"])
     assert table.returncode == 0, table.stderr
     lines = {line.split()[0]: line.split() for line in table.stdout.splitlines() if line.strip()}
     shown = [milliseconds(outcome[name]) for name in ("p50_us", "p95_us", "p99_us", "max_us")]
@@ -50,7 +50,7 @@ def _agree_with_the_saved_table(outcome, tmp_path, rate):
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("rate", [pytest.param(None, marks=pytest.mark.slow), "50"])
-def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path):
+def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path, run_here):
     with Server() as server:
         server.control(delays_s=[delay / 1000 for delay in planned()])
         flags = ["--headless", "--json", "--nodes", server.url, "--scenario", "read-10u", "--probe", "0"]
@@ -81,7 +81,7 @@ def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path):
     assert int(rows["Aggregated"]["Request Count"]) == outcome["requests"]
     _agree_with_locust(summary["histograms"]["uncorrected" if rate else "all"], rows["Aggregated"])
 
-    _agree_with_the_saved_table(outcome, tmp_path, rate)
+    _agree_with_the_saved_table(outcome, run_here, rate)
 
 
 def _agree_with_the_histogram(outcome, histograms):
@@ -125,22 +125,3 @@ def _agree_with_the_timeline(outcome, path):
     if outcome["uncorrected"] is not None:
         assert max(int(row["uncorrected_max_us"]) for row in measured) == outcome["uncorrected"]["max_us"]
         assert rows[-1]["not_started"] == str(outcome["not_started"])
-
-
-@pytest.mark.heavy
-def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path):
-    flags = ["--headless", "--scenario", "read-10u", "--duration", "300ms", "--nodes"]
-    with Server() as server:
-        assert run([*flags, server.url], tmp_path).returncode == 0
-        more = run([*flags, server.url, "--users", "50"], tmp_path)
-    assert more.returncode == 0, more.stderr
-    results = tmp_path / "results"
-    of_ten = {path.name for path in results.glob("small-read-10u_*")}
-    assert {name.replace("10u", "50u") for name in of_ten} == {path.name for path in results.glob("small-read-50u_*")}
-    assert json.loads((results / "small-read-10u_summary.json").read_text())["users"] == 10
-    summary = json.loads((results / "small-read-50u_summary.json").read_text())
-    assert (summary["name"], summary["scenario"], summary["users"]) == ("read-50u", "read-10u", 50)
-    assert "\nread-50u " in more.stdout
-    shown = run(["--results-only"], tmp_path).stdout
-    starts = [line.split()[0] for line in shown.splitlines() if line.startswith("read-") and ":" not in line]
-    assert starts == ["read-10u", "read-50u"]

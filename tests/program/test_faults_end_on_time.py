@@ -10,6 +10,7 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import EXIT_INTERRUPTED
+from tests.support.lying_servers import LyingCluster
 from tests.support.program import PROGRAM, StartedProgram, environment, full_pipe, signal_until_ended
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -19,7 +20,7 @@ pytestmark = pytest.mark.heavy
 RUN = ["--headless", "--scenario", "write-1u", "--check-reads", "off", "--yes"]
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def cluster():
     with ready_cluster(3, (3000, 5000)) as cluster:
         yield cluster
@@ -38,7 +39,7 @@ def signal_commands(cluster, folder):
 
 
 def test_a_suspended_program_does_not_prolong_a_pause(cluster, tmp_path):
-    faults = ["--faults", "pause follower @1s for 3s", "--duration", "8", "--json"]
+    faults = ["--faults", "pause follower @1s for 3s", "--duration", "6", "--json"]
     program = StartedProgram([*RUN, *signal_commands(cluster, tmp_path), *faults], tmp_path)
     try:
         wait_for(lambda: paused_pids(cluster), program.said)
@@ -76,19 +77,20 @@ def test_a_run_goes_on_and_gives_its_result_while_its_progress_is_not_read(clust
     assert json.loads(result.read_text())["exit_code"] == program.wait()
 
 
-def test_a_forced_exit_names_the_node_that_it_leaves_impaired(cluster, tmp_path):
+def test_a_forced_exit_names_the_node_that_it_leaves_impaired(tmp_path):
     """The kill has not returned, so the program can't finish its first request to stop."""
-    node = cluster.urls[2]
-    commands = ["--kill-cmd", "sh -c 'touch killing; sleep 50' {port}", "--restart-cmd", "echo start {port}"]
-    faults = ["--faults", "kill node:3 @1s for 40s", "--duration", "60", "--nodes", ",".join(cluster.urls)]
-    program = StartedProgram([*RUN, *commands, *faults], tmp_path)
-    try:
-        wait_for((tmp_path / "killing").exists, program.said)
-        program.process.terminate()
-        program.wait_said("repeat to quit immediately")
-        assert signal_until_ended(program.process, signal.SIGTERM) == EXIT_INTERRUPTED
-    finally:
-        program.process.kill()
+    with LyingCluster(None) as cluster:
+        node = cluster.trio.urls[2]
+        commands = ["--kill-cmd", "sh -c 'touch killing; sleep 50' {port}", "--restart-cmd", "echo start {port}"]
+        faults = ["--faults", "kill node:3 @1s for 40s", "--duration", "60", "--nodes", cluster.nodes]
+        program = StartedProgram([*RUN, *commands, *faults], tmp_path)
+        try:
+            wait_for((tmp_path / "killing").exists, program.said)
+            program.process.terminate()
+            program.wait_said("repeat to quit immediately")
+            assert signal_until_ended(program.process, signal.SIGTERM) == EXIT_INTERRUPTED
+        finally:
+            program.process.kill()
     last_line = program.said().splitlines()[-1]
     assert f"{node} is still down" in last_line
     assert f"to restart it, run: echo start {node.rpartition(':')[2]}" in last_line

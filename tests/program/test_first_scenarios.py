@@ -3,14 +3,17 @@
 import pytest
 
 from confman_tui.results.suites import suites_among
+from confman_tui.settings import resolve
+from confman_tui.settings.command_table import BENCH
 from confman_tui.settings.scenarios import GROUPS
 from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.tui.start_options import dashboard_options
 from tests.support.terminal import TerminalProgram
 
-pytestmark = pytest.mark.heavy
-DEMO = ["--demo", "--demo-ports", "auto", "--duration", "1"]
+DEMO = ["--demo", "--demo-ports", "auto", "--demo-nodes", "1", "--duration", "0.3"]
 
 
+@pytest.mark.heavy
 def test_the_flag_starts_the_suite(tmp_path):
     screen = TerminalProgram([*DEMO, "--scenario", "all"], tmp_path)
     try:
@@ -25,13 +28,10 @@ def test_the_flag_starts_the_suite(tmp_path):
     assert all(run.cluster.nodes_started < run.started for run in runs)
 
 
-def test_the_variable_starts_nothing(tmp_path):
-    screen = TerminalProgram(DEMO, tmp_path, CONFMAN_BENCH_SCENARIO="write-1u")
-    try:
-        screen.wait_idle()
-        screen.press("3")
-        screen.summary("read-1u")
-        screen.leave()
-    finally:
-        screen.end()
-    assert [run.scenario for run in RunStore(tmp_path / "results").runs()] == ["read-1u"]
+@pytest.mark.parametrize(
+    ("flags", "variables", "started"),
+    [({"scenario": "write-1u"}, {}, ("write-1u",)), ({}, {"CONFMAN_BENCH_SCENARIO": "write-1u"}, ()), ({}, {}, ())],
+    ids=["flag", "variable", "neither"],
+)
+def test_only_the_flag_starts_a_scenario(flags, variables, started):
+    assert dashboard_options(resolve(BENCH, flags, variables)).first_scenarios == started

@@ -47,7 +47,6 @@ def starved(rows, cpu, wait):
     return min(float(row[cpu]) + float(row[wait] or 0.0) for row in rows) < 0.9
 
 
-@pytest.mark.slow
 @pytest.mark.alone
 def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     """Many users without a pause: the thread that makes the load has work as long as the server gets a core."""

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support import screen_runs, screen_story
+from tests.support.odd_servers import free_port
 from tests.support.random_input import ESCAPE
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
@@ -17,7 +18,7 @@ def test_p_gives_the_terminal_to_the_replay_and_takes_it_back(tmp_path):
     story = [(at, event) for at, event in screen_story.election_run(START) if at >= START + 46 or at == START]
     screen_runs.keep(tmp_path / "results", screen_runs.result(started=START + 46), story)
     # nothing listens there: the kept runs need no cluster
-    screen = TerminalProgram(["--nodes", "http://127.0.0.1:1"], tmp_path)
+    screen = TerminalProgram(["--nodes", f"http://127.0.0.1:{free_port()}"], tmp_path)
     try:
         screen.wait_shows("help")
         screen.press("h")

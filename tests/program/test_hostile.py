@@ -6,7 +6,6 @@ import pytest
 
 from tests.support.hostile_servers import HostileServer, honest
 from tests.support.lying_servers import LyingCluster, Whole
-from tests.support.program import run
 
 pytestmark = pytest.mark.heavy
 
@@ -29,10 +28,10 @@ class Elsewhere(Whole):
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])
-def test_reads_that_are_sent_elsewhere_are_failures_and_the_key_stays(workers, tmp_path):
+def test_reads_that_are_sent_elsewhere_are_failures_and_the_key_stays(workers, run_here):
     with HostileServer(honest) as foreign, LyingCluster(_unchanged, Elsewhere(foreign.url)) as cluster:
         arguments = ["--headless", "--json", "--nodes", cluster.nodes, "--scenario", "read-10u", "--duration", "1"]
-        ended = run([*arguments, "--workers", workers], tmp_path)
+        ended = run_here([*arguments, "--rate", "20", "--workers", workers])
     (scenario,) = json.loads(ended.stdout)["scenarios"]
     assert scenario["requests"] == scenario["failures_by_cause"]["redirected_away"] > 0
     assert list(scenario["error_texts"]) == [f"redirected away: 302 to {foreign.url}"]

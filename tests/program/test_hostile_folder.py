@@ -11,6 +11,7 @@ from confman_tui.faults.guard import Guard, Task
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
 from tests.support.keys import ADMIN
+from tests.support.odd_servers import free_port
 from tests.support.waiting import DEADLINE_S, until
 
 SHADOWED = (
@@ -35,7 +36,7 @@ def taken(tmp_path, monkeypatch):
 @pytest.mark.heavy
 def test_the_guard_of_faults(taken):
     guard = Guard()
-    assert guard.submit(Task("http://127.0.0.1:1", ("true",))).result(DEADLINE_S).problem == ""
+    assert guard.submit(Task(f"http://127.0.0.1:{free_port()}", ("true",))).result(DEADLINE_S).problem == ""
     guard.close()
 
 
@@ -44,7 +45,7 @@ async def test_the_observer(taken):
     times = SharedWriteTimes()
     polls: list[Poll] = []
     observer = Observer(
-        ObserverOptions(("http://127.0.0.1:1",), ADMIN, MonitoringIntervals()),
+        ObserverOptions((f"http://127.0.0.1:{free_port()}",), ADMIN, MonitoringIntervals()),
         HistoryRecorder(times),
         times,
         polls.append,

@@ -4,6 +4,7 @@ import signal
 
 import pytest
 
+from tests.support.odd_servers import free_port
 from tests.support.pages import says_nothing_was_lost
 from tests.support.program import HEADLESS_DEMO, StartedProgram
 
@@ -12,7 +13,6 @@ pytestmark = pytest.mark.heavy
 FOR_OTHERS = {
     **dict.fromkeys(("LOCUST_PLAYWRIGHT", "LOCUST_USERS", "GEVENT_LOOP", "WEB_CONCURRENCY", "TZ"), "nonsense"),
     **dict.fromkeys(("SSLKEYLOGFILE", "PROMETHEUS_MULTIPROC_DIR"), "/nowhere/at/all"),
-    "http_proxy": "http://127.0.0.1:1",
 }
 
 
@@ -25,9 +25,9 @@ def nohup_and_more():
 
 
 def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_path):
-    program = StartedProgram(
-        [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1"], tmp_path, inherit=nohup_and_more, **FOR_OTHERS
-    )
+    arguments = [*HEADLESS_DEMO, "--demo-nodes", "1", "--scenario", "write-1u", "--duration", "1"]
+    proxy = f"http://127.0.0.1:{free_port()}"
+    program = StartedProgram(arguments, tmp_path, inherit=nohup_and_more, http_proxy=proxy, **FOR_OTHERS)
     program.wait_said("write-1u started")
     program.process.send_signal(signal.SIGHUP)
     program.process.send_signal(signal.SIGINT)

@@ -5,7 +5,7 @@ import pytest
 from tests.support.pages import says_nothing_was_lost
 from tests.support.program import HEADLESS_DEMO, run
 
-RUN = [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1", "--rate", "20"]
+RUN = [*HEADLESS_DEMO, "--demo-nodes", "1", "--scenario", "write-1u", "--duration", "1", "--rate", "20"]
 BEFORE = """
 import builtins, ctypes, errno, io, os, pwd, sys, threading
 OPTIONAL = [name for name in dir(os) if name.startswith(("memfd_", "pidfd_", "sched_", "timerfd_"))]

@@ -16,7 +16,8 @@ def test_a_crash_on_restart_ends_the_drill_with_its_cause_and_the_logs_are_saved
     build, path = confman_build(tmp_path / "kept")
     launch = ["--launch", str(build), "--launch-env", "CRASH=restart"]
     # A drill that waited for the node would outlast the test's deadline.
-    program = StartedProgram(["drill", *launch, "--rounds", "2", "--wait", "10m", "--json"], tmp_path, PATH=path)
+    arguments = ["drill", *launch, "--rounds", "2", "--rate", "10", "--wait", "10m", "--json"]
+    program = StartedProgram(arguments, tmp_path, PATH=path)
     assert program.wait_end() == 4, program.said()
     program.assert_nothing_left()
     said = program.said()
@@ -51,9 +52,10 @@ def test_the_api_launches_a_build_and_measures_its_nodes(tmp_path, monkeypatch):
     assert "crashes" not in [one["check"] for one in scenario["findings"]]
 
 
-def test_a_link_fault_is_refused_before_any_load_if_no_traffic_passes_the_relay(tmp_path):
+def test_a_link_fault_is_refused_before_any_load_if_no_traffic_passes_the_relay(tmp_path, run_here, monkeypatch):
     build, path = confman_build(tmp_path / "kept")  # its nodes talk over Unix sockets
-    done = run(["drill", "--launch", str(build), "--fault", "isolate"], tmp_path, PATH=path)
+    monkeypatch.setenv("PATH", path)
+    done = run_here(["drill", "--launch", str(build), "--fault", "isolate"])
     assert (done.returncode, "has passed the relay" in done.stderr) == (2, True), done.stderr
     assert not (tmp_path / "results" / "runs").exists()
 

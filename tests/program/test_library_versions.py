@@ -96,13 +96,13 @@ def test_no_other_module_patches_a_library_or_inspects_its_caller():
         (
             "import os; os.environ['LOCUST_SKIP_MONKEY_PATCH'] = '1'; import locust.runners as m; "
             "del m.WorkerRunner._send_stats",
-            HEADLESS_DEMO,
+            [*HEADLESS_DEMO, "--demo-nodes", "1"],
             "WorkerRunner._send_stats, which confman-tui needs; versions 2.47 to",
         ),
         (
             "import textual.drivers.linux_driver, textual._xterm_parser as m; del m.BRACKETED_PASTE_END; "
             "sys.stdin.isatty = sys.stdout.isatty = sys.stderr.isatty = lambda: True",
-            ["--demo"],
+            ["--demo", "--demo-ports", "auto", "--demo-nodes", "1"],
             "BRACKETED_PASTE_END, which confman-tui needs; versions 8.2.5 to",
         ),
     ],

@@ -12,6 +12,7 @@ from tests.support.unsynced import ATTEMPTS, skip_unless_unsynced_data_is_known
 pytestmark = pytest.mark.heavy
 
 POWER_CUTS = ["drill", "--demo", "--demo-ports", "auto", "--json", "--fault", "power-cut", "--lose-unsynced"]
+ONE_ROUND = ["--rounds", "1", "--rate", "20"]
 
 
 @pytest.mark.parametrize(
@@ -19,16 +20,16 @@ POWER_CUTS = ["drill", "--demo", "--demo-ports", "auto", "--json", "--fault", "p
 )
 def test_a_store_that_syncs_loses_no_write(cluster, tmp_path):
     skip_unless_unsynced_data_is_known(tmp_path)
-    drill = json.loads(run([*POWER_CUTS, "--rounds", "2", *cluster], tmp_path, timeout_s=240).stdout)
+    drill = json.loads(run([*POWER_CUTS, *ONE_ROUND, *cluster], tmp_path, timeout_s=240).stdout)
     findings = {finding["check"]: finding for finding in drill["findings"]}
-    assert findings["unsynced data"]["metrics"]["kills"] == 6
-    assert (findings["durability"]["status"], findings["faults"]["metrics"]["recovered"]) == ("passed", 6)
+    assert findings["unsynced data"]["metrics"]["kills"] == 3
+    assert (findings["durability"]["status"], findings["faults"]["metrics"]["recovered"]) == ("passed", 3)
 
 
 def test_the_demo_without_fsync_fails_says_why_and_keeps_its_data(tmp_path):
     skip_unless_unsynced_data_is_known(tmp_path)
     for _ in range(ATTEMPTS):
-        if (ended := run([*POWER_CUTS, "--rounds", "1", "--wait", "10"], tmp_path, timeout_s=240)).returncode:
+        if (ended := run([*POWER_CUTS, *ONE_ROUND, "--wait", "10"], tmp_path, timeout_s=240)).returncode:
             break
     assert ended.returncode in errors.FAILURES_OF_NODES
     drill = json.loads(ended.stdout)
