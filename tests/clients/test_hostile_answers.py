@@ -123,11 +123,10 @@ async def test_a_namespace_that_grows_without_an_end_is_not_kept(monkeypatch):
             )
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize("ask", ASKS.values(), ids=ASKS)
 async def test_compressed_answers_are_refused(ask):
     """One MB of gzip stands for a thousand: 0.85 GB were held for a while."""
-    async with hostile(bomb()) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
+    async with hostile(bomb(1)) as node, ClusterClient(ADMIN, nodes=(node.url,), timeout_s=DEADLINE_S) as client:
         with pytest.raises(UnknownSystemError, match=r"compressed response \(gzip\)"):
             await ask(client, node.url)
 

@@ -13,6 +13,9 @@ from tests.support.waiting import DEADLINE_S
 
 prepare_locust()
 
+SERVER_DELAY_S = 0.005
+"""Without a delay, users without think time and the server each keep a core busy for as long as a run lasts."""
+
 
 @pytest.fixture(scope="session")
 def one_server() -> Iterator[Server]:
@@ -22,8 +25,8 @@ def one_server() -> Iterator[Server]:
 
 @pytest.fixture
 def server(one_server: Server) -> Server:
-    """The one server, behaving well and with nothing counted."""
-    one_server.control(mode="ok", delay_s=0, delays_s=[], stall_s=0, to="", clear=True)
+    """The one server, responding correctly after `SERVER_DELAY_S`, and with nothing counted."""
+    one_server.control(mode="ok", delay_s=SERVER_DELAY_S, delays_s=[], stall_s=0, to="", clear=True)
     return one_server
 
 

@@ -34,6 +34,7 @@ SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.cs
 
 @pytest.mark.heavy
 def test_samples_totals_files_and_the_server_agree(engine, server, tmp_path):
+    server.control(delay_s=0)  # as fast as the engine can
     server.seed(list(KEYS))
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []

@@ -278,7 +278,7 @@ def test_endless_answers_are_not_read_to_the_end(engine, script, text):
 @pytest.mark.heavy
 @pytest.mark.parametrize("encoding", ["identity", "gzip", "gzip, gzip", "br"])
 def test_compressed_answers_were_not_asked_for_and_are_not_decompressed(engine, encoding):
-    bomb = gzip.compress(b"0" * 50_000_000)
+    bomb = gzip.compress(b"0" * 1_000_000)
 
     def script(asked):
         return [http(200, asked.entry() if encoding == "identity" else bomb, f"Content-Encoding: {encoding}")]

@@ -25,7 +25,7 @@ from confman_tui.load.workers.protocol.messages import (
 from confman_tui.load.workers.protocol.sockets import master_keys
 from tests.support.waiting import DEADLINE_S, wait_for
 
-_POLL_MS = 10
+_POLL_MS = 40
 
 
 def locusts(kind: str, data: object = None, node_id: str = "x") -> bytes:

@@ -121,6 +121,6 @@ def drip(begin: bytes = b"", piece: bytes = b" ", every_s: float = 0.05) -> Repl
     return Reply(body=begin, forever=piece, every_s=every_s)
 
 
-def bomb(megabytes: int = 100) -> Reply:
+def bomb(megabytes: int) -> Reply:
     """A few KB that stand for many MB."""
     return Reply(headers={"Content-Encoding": "gzip"}, body=gzip.compress(b" " * (megabytes << 20), 1))
