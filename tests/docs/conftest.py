@@ -1,3 +1,5 @@
+from functools import cache
+
 import pytest
 
 import tests.support.settling  # noqa: F401 - makes every pilot wait until its app is at rest
@@ -16,3 +18,9 @@ def small_manual(tmp_path, monkeypatch):
     for topic, text in PAGES.items():
         (tmp_path / f"{topic}.md").write_text(text, encoding="utf-8")
     monkeypatch.setattr(docs, "FOLDER", tmp_path)
+
+
+@pytest.fixture
+def pages_read_once(monkeypatch):
+    """For a test with hundreds of searches: each one reads the whole manual, which is most of its time."""
+    monkeypatch.setattr(docs, "read_page", cache(docs.read_page))

@@ -87,6 +87,7 @@ def test_a_misspelled_heading_gets_a_suggestion(capsys):
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("pages_read_once")
 def test_every_command_flag_and_heading_is_found():
     for command in SUBCOMMANDS:
         best = search(command)[0]

@@ -68,6 +68,7 @@ def test_other_words_have_no_explanation(word):
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("pages_read_once")
 def test_looking_up_a_term_prints_no_schema():
     for term, *_ in (*ROWS, *ALIASES["sections"].values()):
         assert "| field |" not in plain_result(search(term)), term

@@ -3,8 +3,10 @@
 import re
 
 import pytest
+from textual._slug import TrackedSlugs
 
 from confman_tui import docs
+from confman_tui.docs.search import sections_of
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.manual import ManualApp, ManualScreen
 from confman_tui.tui.textual_hacks import shown_rows
@@ -86,19 +88,39 @@ async def test_the_manual_does_not_open_while_it_would_slow_the_load(tmp_path):
         assert "confman-tui docs" in board.toasts()[-1]
 
 
-async def test_the_viewer_shows_every_page_and_finds_every_linked_section():
+def linked_anchors():
+    """Return, by topic, the anchors that the manual's links lead to."""
     anchors = {topic: set() for topic in docs.topics()}
     for topic in anchors:
-        for page, anchor in re.findall(r"\]\((?:([a-z]+)\.md)?#([\w-]+)\)", docs.read_page(topic)):
+        for page, anchor in re.findall(r"\]\((?:([a-z-]+)\.md)?#([\w-]+)\)", docs.read_page(topic)):
             anchors[page or topic].add(anchor)
+    return anchors
+
+
+def test_every_link_has_the_anchor_that_textual_gives_its_heading():
+    for topic, wanted in linked_anchors().items():
+        slugs = TrackedSlugs()
+        known = {slugs.slug(section.heading) for section in sections_of(topic)}
+        assert wanted - known == set(), topic
+
+
+@pytest.mark.parametrize(
+    "topics",
+    [
+        pytest.param(["start", "glossary", "commands"], id="code, reference tables and other tables"),
+        pytest.param(docs.topics(), id="every page", marks=pytest.mark.slow),
+    ],
+)
+async def test_the_viewer_shows_a_page_and_finds_its_linked_sections(topics):
+    anchors = linked_anchors()
     app = ManualApp("index")
     app.animation_level = "none"
     async with app.run_test(size=(120, 40)):
         viewer = app.screen.viewer
-        for topic, wanted in anchors.items():
+        for topic in topics:
             await viewer.go(topic)
             await shown(app, docs.read_page(topic).partition("\n")[0].removeprefix("# "))
-            assert [anchor for anchor in wanted if not viewer.document.goto_anchor(anchor)] == [], topic
+            assert [anchor for anchor in anchors[topic] if not viewer.document.goto_anchor(anchor)] == [], topic
     assert app.crash is None
 
 
