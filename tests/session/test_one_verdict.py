@@ -1,9 +1,14 @@
-"""Whatever is found, and wherever in the tree of results, every view of a command says what its exit code says."""
+"""Whatever is found, and wherever in the tree of results, every view of a command says what its exit code says.
+
+A verdict is a function of the result, so each command is run once, and every finding is planted in every place of its
+result. Whole commands show that findings are saved too: they have each finding and each place, but not each pair.
+"""
 
 import json
 import os
 import re
 from dataclasses import replace
+from functools import cache
 from itertools import count
 from pathlib import Path
 from unittest.mock import patch
@@ -19,24 +24,32 @@ from confman_tui.faults.control import EndedNode
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.building.command_pages import command_pages
-from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
+from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, render_pages, report_text
 from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import DrillEnded, RunSeries, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.reasons.statements import RejectedWritesUnread
+from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import label_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
+from confman_tui.storage.files.summary import with_verdict_of_command
+from confman_tui.storage.runs.run_data import RunData
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import poll_slowly, seed_few_keys
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import run_command
+from tests.support.simulation.stories import run_simulated
+
+simulated = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 RESULTS = Path("results")
 FILES = {HTML: "all.html", MARKDOWN: "all.md", JUNIT: "all.xml"}
@@ -97,7 +110,7 @@ OF_THE_COMMAND = {
 PARENTS = {
     "a run": ("--scenario write-1u --duration 1", 1),
     "repeats": ("--scenario write-1u --duration 1 --repeat 2", 2),
-    "scenarios": ("--scenario write-1u,write-10u --duration 1", 2),
+    "scenarios": ("--scenario write-1u,write-10u --users 1 --duration 1", 2),
     "a series": ("--scenario write-1u --users 1,2 --step 1", 2),
     "a search": ("capacity --scenario write-1u --step 1 --rate 20 --max-rate 40 --threshold p99<1s", 2),
     "a drill": ("drill --users 3 --rounds 1", 1),
@@ -105,6 +118,29 @@ PARENTS = {
 """The command line of each kind of parent, and how many of its runs get a finding in turn."""
 EXCUSED = {("a search", code) for code in (0, 1, 6, 9)} | {("a drill", 1)}
 """What `results.reasons.excuses` takes out of a parent's verdict."""
+POSITIONS = [(parent, position) for parent, (_, run_count) in PARENTS.items() for position in range(run_count)]
+SAVED_IN_A_RUN = [
+    *(("a run", 0, found) for found in IN_A_RUN),
+    *((parent, position, "a lost write") for parent, position in POSITIONS if parent != "a run"),
+    ("repeats", 0, "a warning"),
+    ("repeats", 0, "a lost worker"),
+    ("scenarios", 0, "an unsaved file"),
+    ("a series", 0, "a threshold"),
+    ("a series", 0, "unread writes"),
+    ("a search", 0, "generator-bound"),
+    ("a search", 0, "a crash"),
+    ("a drill", 0, "no success"),
+    ("a drill", 0, "stale reads"),
+]
+SAVED_OF_THE_COMMAND = [
+    ("a run", "a check cut short"),
+    ("a run", "a lost cluster"),
+    ("repeats", "an interruption"),
+    ("scenarios", "an unsaved file"),
+    ("a series", "a refused step"),
+    ("a search", "keys left behind"),
+    ("a drill", "a defect"),
+]
 
 
 def opening_verdicts(reports):
@@ -115,6 +151,12 @@ def opening_verdicts(reports):
         "markdown": re.search(r"^## \*\*\S+ (.*?)\*\*", reports[MARKDOWN])[1],
     }
     return openings, any(case.tag in ("failure", "error") for case in junit.iter())
+
+
+def opening_of(document, command):
+    """Return the words with which every view must begin."""
+    words = [f" ({label_of(reason['word'], command.verdict.bottleneck)}" for reason in document["reasons"]]
+    return label_of(document["state"]) + "".join(words[:1])
 
 
 def written_reports():
@@ -133,14 +175,13 @@ async def run_and_compare_views(parent):
         ended = await run_command(f"{PARENTS[parent][0]} --check-reads off --json {reports}", cluster)
     document, command, store = ended.document, ended.session.result, RunStore(RESULTS)
     assert document["exit_code"] == ended.exit_code
-    words = [f" ({label_of(reason['word'], command.verdict.bottleneck)}" for reason in document["reasons"]]
-    opening = label_of(document["state"]) + "".join(words[:1])
+    opening = opening_of(document, command)
 
     listed = json.loads(runs_output("list", json=True))["runs"]
     saved = [store.find(part.run_id) for part in (*command.scenarios, *command.series)] or [store.find("latest")]
     live = written_reports()
     loaded = {format: report_text(store, saved, format) for format in FILES}
-    begins_with_comparison = len(saved) > 1 and not words
+    begins_with_comparison = len(saved) > 1 and not document["reasons"]
     for reports in (live,) if begins_with_comparison else (live, loaded):
         openings, has_failed_case = opening_verdicts(reports)
         assert all(text.startswith(opening) for text in openings.values()), (opening, openings)
@@ -157,18 +198,77 @@ async def run_and_compare_views(parent):
     return ended.exit_code, document
 
 
+@pytest.fixture(scope="module")
+def result_of(tmp_path_factory):
+    """Gives the result of a parent's command, which is run once."""
+
+    async def run(parent):
+        async with SimulatedCluster() as cluster:
+            ended = await run_command(f"{PARENTS[parent][0]} --check-reads off", cluster)
+        return ended.session.result
+
+    @cache
+    def result_of(parent):
+        folder = tmp_path_factory.mktemp("parent")
+        with pytest.MonkeyPatch.context() as monkeypatch:
+            monkeypatch.chdir(folder)
+            seed_few_keys(monkeypatch)
+            poll_slowly(monkeypatch)
+            return run_simulated(folder, run(parent))
+
+    return result_of
+
+
+def report_page(part):
+    """Return the page that the part would have once it is saved."""
+    if isinstance(part, RunSeries):
+        return saved_page(RunData(part.run_id, "series", series=part))
+    if isinstance(part, DrillEnded):
+        return saved_page(RunData(part.load.run_id, "drill", result=part.load, drill=part))
+    return saved_page(RunData(part.run_id, result=part))
+
+
+def compare_unsaved_views(command):
+    """Check that the summary, the JSON and the reports agree, and return the JSON."""
+    document = with_verdict_of_command({}, command)
+    opening = opening_of(document, command)
+    pages = led_by_verdict(command, list(map(report_page, command.parts)))
+    openings, has_failed_case = opening_verdicts({format: render_pages(pages, format) for format in FILES})
+    assert all(text.startswith(opening) for text in openings.values()), (opening, openings)
+    assert brief_text(command_pages(command), "", None).startswith(opening)
+    assert document["exit_code"] == command.verdict.exit_code
+    assert has_failed_case == bool(document["exit_code"])
+    return document
+
+
 @pytest.mark.heavy
-@pytest.mark.usefixtures("simulation")
-@pytest.mark.parametrize(
-    ("parent", "position", "found"),
-    [
-        pytest.param(parent, position, found, marks=pytest.mark.slow if position and found != "a lost write" else ())
-        for parent, (_, run_count) in PARENTS.items()
-        for position in range(run_count)
-        for found in IN_A_RUN
-    ],
-)
-async def test_a_finding_of_a_run(parent, position, found, monkeypatch):
+@pytest.mark.parametrize("found", IN_A_RUN)
+@pytest.mark.parametrize(("parent", "position"), POSITIONS)
+def test_a_finding_of_a_run_decides_its_command_unless_it_is_excused(parent, position, found, result_of):
+    code, plant = IN_A_RUN[found]
+    command = result_of(parent)
+    run = plant(command.runs[position])
+    document = compare_unsaved_views(replace(command, parts=tuple(with_run(part, run) for part in command.parts)))
+    if (parent, code) in EXCUSED:
+        assert document["exit_code"] == 0
+    else:
+        assert (document["exit_code"], bool(document["reasons"])) == (code, True)
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("found", OF_THE_COMMAND)
+@pytest.mark.parametrize("parent", PARENTS)
+def test_a_finding_of_the_command_decides_it(parent, found, result_of):
+    finding = OF_THE_COMMAND[found]
+    document = compare_unsaved_views(result_of(parent).with_finding(finding))
+    assert document["exit_code"] == finding.exit_code
+    assert finding.word in [reason["word"] for reason in document["reasons"]]
+
+
+@pytest.mark.heavy
+@simulated
+@pytest.mark.parametrize(("parent", "position", "found"), SAVED_IN_A_RUN)
+async def test_a_finding_of_a_run_reaches_the_exit_code_and_the_saved_runs(parent, position, found, monkeypatch):
     code, plant = IN_A_RUN[found]
     save, positions = ScenarioRun.save, count()
 
@@ -182,10 +282,9 @@ async def test_a_finding_of_a_run(parent, position, found, monkeypatch):
 
 
 @pytest.mark.heavy
-@pytest.mark.usefixtures("simulation")
-@pytest.mark.parametrize("found", OF_THE_COMMAND)
-@pytest.mark.parametrize("parent", PARENTS)
-async def test_a_finding_of_the_command(parent, found, monkeypatch):
+@simulated
+@pytest.mark.parametrize(("parent", "found"), SAVED_OF_THE_COMMAND)
+async def test_a_finding_of_the_command_reaches_the_exit_code_and_the_saved_runs(parent, found, monkeypatch):
     finding, close = OF_THE_COMMAND[found], Session.close
 
     async def close_with_finding(session):
@@ -199,7 +298,7 @@ async def test_a_finding_of_the_command(parent, found, monkeypatch):
 
 
 @pytest.mark.heavy
-@pytest.mark.usefixtures("simulation")
+@simulated
 @pytest.mark.parametrize("parent", PARENTS)
 async def test_without_a_finding_nothing_fails(parent):
     exit_code, document = await run_and_compare_views(parent)
