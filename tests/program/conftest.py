@@ -1,4 +1,4 @@
-"""A cluster of one node for all tests of this folder that leave it as it was: running, without this program's data; and
+"""A cluster of one node for the tests of a module that leave it as it was: running, without this program's data; and
 the command line in the test's own process, for what it refuses: to start a program takes a hundred times as long."""
 
 from __future__ import annotations
@@ -16,8 +16,9 @@ from tests.support.program import RunHere, environment
 from tests.support.ready_cluster import ready_cluster
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def node() -> Iterator[DemoCluster]:
+    """It ends with the module, since a minute of its idling costs as much as a new start."""
     with ready_cluster(1) as cluster:
         yield cluster
 
@@ -26,8 +27,8 @@ def node() -> Iterator[DemoCluster]:
 def run_here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> RunHere:
     """As `tests.support.program.run`, without a process of its own, in the test's folder."""
 
-    def run(arguments: Sequence[str]) -> subprocess.CompletedProcess[str]:
-        given = environment(tmp_path)
+    def run(arguments: Sequence[str], **variables: str) -> subprocess.CompletedProcess[str]:
+        given = environment(tmp_path, **variables)
         for name in set(os.environ) - set(given):
             monkeypatch.delenv(name)
         for name, value in given.items():

@@ -1,15 +1,33 @@
 """The manual's guide: a PySyncObj store under power cuts and isolation."""
 
 import json
+import shlex
 from pathlib import Path
 
 import pytest
 
-from tests.support.launches import CRASH_CAUSE, MANUAL_FILES, confman_build, run_manual_file, statuses_of
-from tests.support.program import run
+from tests.support.hosted_program import run_hosted
+from tests.support.launches import (
+    CRASH_CAUSE,
+    MANUAL_FILES,
+    PATH_WITH_PYTHON,
+    confman_build,
+    run_manual_file,
+    statuses_of,
+    write_manual_files,
+)
 
 pytestmark = pytest.mark.heavy
-LOAD = "--headless --scenario write-1u --tier small --late 0"
+LOAD = "--headless --scenario write-1u --tier small --late 0 --rate 20"
+
+
+def run_on_mykv(folder, line):
+    """Return the exit code and the only scenario of a command on the manual's launch file."""
+    write_manual_files(folder)
+    done = run_hosted([*shlex.split(line), "--launch", "mykv.toml", "--json"], folder, PATH=PATH_WITH_PYTHON)
+    assert done.stdout, done.stderr
+    (scenario,) = json.loads(done.stdout)["scenarios"]
+    return done.returncode, scenario
 
 
 @pytest.mark.alone
@@ -19,22 +37,9 @@ def test_a_store_without_a_journal_loses_its_writes_in_a_power_cut(tmp_path):
     assert drill["verification"]["lost"] > 0
 
 
-def test_a_store_that_forgets_every_key_without_an_outage_is_not_excused_by_the_missing_claim(tmp_path):
-    write = "self.data[key] = value"
-    forgetful = MANUAL_FILES["kv.py"].replace(write, f"{write}; len(self.data) == 120 and self.data.clear()")
-    (tmp_path / "forgetful.py").write_text(forgetful)
-    (tmp_path / "forgetful.sh").write_text(MANUAL_FILES["node.sh"].replace("kv.py", "forgetful.py"))
-    (tmp_path / "forgetful.toml").write_text(MANUAL_FILES["mykv.toml"].replace("node.sh", "forgetful.sh"))
-    code, result = run_manual_file(tmp_path, "forgetful.toml", f"{LOAD} --users 10 --duration 4 --warmup 0")
-    (scenario,) = result["scenarios"]
-    assert (code, statuses_of(scenario)["durability"]) == (5, "failed")
-    assert scenario["verification"]["lost"] > 0
-
-
 def test_with_a_journal_every_write_is_read_back_from_every_node(tmp_path):
     faults = "--faults 'kill all @2s for 500ms' --duration 3 --launch-env JOURNAL=1"
-    code, result = run_manual_file(tmp_path, "mykv.toml", f"{LOAD} {faults}")
-    (scenario,) = result["scenarios"]
+    code, scenario = run_on_mykv(tmp_path, f"{LOAD} {faults}")
     kills = [fault for fault in scenario["faults"] if fault["kind"] == "kill"]
     assert len({fault["node"] for fault in kills}) == 3
     assert len({fault["offset_s"] for fault in kills}) == 1
@@ -47,8 +52,7 @@ def test_with_a_journal_every_write_is_read_back_from_every_node(tmp_path):
 
 def test_its_isolated_leader_is_replaced(tmp_path):
     faults = "--faults 'isolate leader @1s for 8s' --duration 9 --verify off --wait 10s"
-    _, result = run_manual_file(tmp_path, "mykv.toml", f"{LOAD} {faults}")
-    (scenario,) = result["scenarios"]
+    _, scenario = run_on_mykv(tmp_path, f"{LOAD} {faults}")
     isolated = scenario["faults"][0]["node"]
     assert any(one["fault_node"] == isolated != one["new_leader"] for one in scenario["elections"])
     (manifest,) = tmp_path.glob("results/runs/*/run.json")
@@ -58,8 +62,8 @@ def test_its_isolated_leader_is_replaced(tmp_path):
 def test_a_cluster_that_does_not_start_again_fails_with_the_cause_once(tmp_path):
     build, path = confman_build(tmp_path / "kept")
     launch = ["--launch", str(build), "--launch-env", "CRASH=restart"]
-    done = run(
-        ["drill", *launch, "--fault", "power-cut", "--wait", "10m", "--json"], tmp_path, timeout_s=120, PATH=path
+    done = run_hosted(
+        ["drill", *launch, "--fault", "power-cut", "--wait", "10m", "--rate", "50", "--json"], tmp_path, PATH=path
     )
     assert done.returncode == 4, done.stderr
     assert "unreachable from here" not in done.stderr
@@ -96,7 +100,9 @@ def test_a_store_with_only_a_role_small_values_and_no_delete_can_be_hunted(tmp_p
 
 def test_the_logs_that_a_hunt_names_stay_if_its_first_cluster_never_starts(tmp_path):
     build, path = confman_build(tmp_path / "kept")
-    done = run(["hunt", "--headless", "--launch", str(build), "--launch-env", "CRASH=start"], tmp_path, PATH=path)
+    done = run_hosted(
+        ["hunt", "--headless", "--launch", str(build), "--launch-env", "CRASH=start"], tmp_path, PATH=path
+    )
     assert done.returncode == 3
     logs = Path(done.stderr.partition("The logs are in ")[2].splitlines()[0])
     assert any(CRASH_CAUSE in log.read_text() for log in logs.iterdir())

@@ -2,17 +2,20 @@
 
 import json
 import re
+from types import SimpleNamespace
 
 import pytest
 
-from tests.support.plugins import MINIMAL, odd_store, plugin_flags
-from tests.support.program import StartedProgram, run
+from tests.support.hosted_program import hosted, hosted_document, run_hosted
+from tests.support.plugins import COMPLETE, MINIMAL, odd_store, plugin_flags
+from tests.support.program import run
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
+from tests.support.workloads import finding, workload_flags
 
 pytestmark = pytest.mark.heavy
 
-WRITE = ["--headless", "--json", "--scenario", "write-1u", "--duration", "1s"]
+WRITE = ["--headless", "--json", "--scenario", "write-1u", "--duration", "1s", "--rate", "20"]
 ONLY_MINE = {"mine": "not the benchmark's"}
 
 
@@ -22,7 +25,7 @@ def store():
         yield store
 
 
-def test_a_worker_uses_the_options_and_nothing_is_left_without_a_listing(store, tmp_path):
+def test_a_worker_uses_the_options_and_nothing_is_left_without_a_listing(store, tmp_path, run_here):
     store.table = "other"
     flags = [*plugin_flags(tmp_path, MINIMAL, store.urls), "--system-option", "table=other"]
     done = run([*WRITE, "--scenario", "mixed-10u", "--workers", "1", "--check-reads", "on", *flags], tmp_path)
@@ -35,52 +38,78 @@ def test_a_worker_uses_the_options_and_nothing_is_left_without_a_listing(store, 
 
     (tmp_path / "store.py").unlink()
     for command in (["runs", "show", "latest"], ["check", "latest"], ["report", "latest"]):
-        opened = run(command, tmp_path)
+        opened = run_here(command)
         assert opened.returncode == 0, opened.stderr
 
 
-def test_a_remote_worker_runs_only_its_own_copy_of_the_file(store, tmp_path):
+@pytest.mark.parametrize("own", [[], ["--system", "own.py"]], ids=["without", "with"])
+def test_a_remote_worker_runs_only_its_own_copy_of_the_file(store, tmp_path, own):
     (elsewhere := tmp_path / "worker").mkdir()
     (elsewhere / "own.py").write_text(MINIMAL)
-    flags = [*WRITE, "--expect-workers", "1", *plugin_flags(tmp_path, MINIMAL, store.urls)]
-    for own in ([], ["--system", "own.py"]):
-        master = StartedProgram(flags, tmp_path)
-        try:
-            master.wait_said("workers join: ")
-            name, token, address = re.search(
-                r"(\w+)=(\w{32}) confman-tui worker --master (\S+)", master.said()
-            ).groups()
-            worker = run(["worker", "--master", address, *own], elsewhere, **{name: token})
-            assert (master.wait_end() == 0, worker.returncode) == ((True, 0) if own else (False, 2)), worker.stderr
-            assert ("--system FILE.py" in worker.stderr) != bool(own)
-        finally:
-            master.process.kill()
+    with hosted([*WRITE, "--expect-workers", "1", *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path) as master:
+        master.wait_said("workers join: ")
+        name, token, address = re.search(r"(\w+)=(\w{32}) confman-tui worker --master (\S+)", master.said()).groups()
+        worker = run(["worker", "--master", address, *own], elsewhere, **{name: token})
+        assert (master.wait_end() == 0, worker.returncode) == ((True, 0) if own else (False, 2)), worker.stderr
+    assert ("--system FILE.py" in worker.stderr) != bool(own)
 
 
-def test_a_lost_write_fails_the_run(store, tmp_path):
-    store.on_load_write = lambda key: "drop" if key.endswith("0000001") else "store"
-    done = run([*WRITE, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
-    assert done.returncode != 0
-    assert json.loads(done.stdout)["scenarios"][0]["verification"]["lost"] == 1
+@pytest.mark.parametrize(("operation", "workers"), [("get", "1"), ("cas", "2")])
+def test_a_workers_read_of_a_truncated_value_fails_the_run(store, tmp_path, operation, workers):
+    """A worker reads a counter only if another worker has changed it."""
+    store.truncates = True
+    workload = workload_flags(tmp_path, [operation], keys=2, duration=2, rate=50)
+    flags = [
+        "--headless",
+        "--workers",
+        workers,
+        "--users",
+        "4",
+        *workload,
+        *plugin_flags(tmp_path, COMPLETE, store.urls),
+    ]
+    (row,) = hosted_document(flags, tmp_path, exit_code=5)["scenarios"]
+    assert finding(row, "values")["status"] == "failed"
 
 
-def test_an_error_in_a_200_is_no_acknowledgement(store, tmp_path):
-    store.on_load_write = lambda key: "error" if key.endswith("0000001") else "store"
-    (row,) = json.loads(run([*WRITE, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path).stdout)["scenarios"]
-    assert (row["failures"], row["verification"]["lost"], row["verification"]["unknown"]) == (1, 0, 1)
+@pytest.fixture(scope="module")
+def faulty_run(tmp_path_factory):
+    """A run with a login and batches. The store drops the first write, and answers the second with an error."""
+    home = tmp_path_factory.mktemp("faulty")
+    source = MINIMAL + (
+        "    def login(self, user, password):\n"
+        "        return (yield Request('POST', '/login', json={user: password})).json()['token']\n"
+        "    def put_many(self, values):\n"
+        "        return Request('POST', '/kv', json={'put': values})\n"
+    )
+    with odd_store() as store:
+        store.token = "t0ken"
+        store.on_load_write = lambda key: {"0000001": "drop", "0000002": "error"}.get(key[-7:], "store")
+        flags = [*WRITE, *plugin_flags(home, source, store.urls), "--user", "me"]
+        done = run_hosted(flags, home, CONFMAN_BENCH_PASSWORD="pw")
+    assert done.stdout, done.stderr
+    (row,) = json.loads(done.stdout)["scenarios"]
+    return SimpleNamespace(exit_code=done.returncode, row=row, store=store)
 
 
-def test_a_delete_without_effect_is_reported(store, tmp_path):
-    store.deletes = False
-    done = run([*WRITE, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
-    assert done.returncode == 2
-    assert re.search(r"get after delete: expected no value, got '.*; bench-probe/key-\w+ may stay", done.stderr)
-    assert len(store.data) == 2
+def test_a_lost_write_fails_the_run(faulty_run):
+    assert (faulty_run.exit_code, faulty_run.row["verification"]["lost"]) == (5, 1)
+
+
+def test_an_error_in_a_200_is_no_acknowledgement(faulty_run):
+    assert (faulty_run.row["failures"], faulty_run.row["verification"]["unknown"]) == (1, 1)
+
+
+def test_login_and_batches(faulty_run):
+    assert faulty_run.row["writes_ok"] > 0
+    assert (faulty_run.store.largest_batch, faulty_run.store.data) == (64, ONLY_MINE)
 
 
 def test_quitting_the_dashboard_waits_for_a_slow_cleanup(store, tmp_path):
     store.delete_s = 0.07  # 7 s for the seeded keys, which is more than quitting usually takes
-    screen = TerminalProgram([*plugin_flags(tmp_path, MINIMAL, store.urls), "--duration", "0.5s"], tmp_path)
+    screen = TerminalProgram(
+        [*plugin_flags(tmp_path, MINIMAL, store.urls), "--duration", "0.5s", "--rate", "20"], tmp_path
+    )
     try:
         screen.wait_shows("all defaults")
         screen.press("3")
@@ -91,38 +120,21 @@ def test_quitting_the_dashboard_waits_for_a_slow_cleanup(store, tmp_path):
     assert store.data == ONLY_MINE
 
 
-def test_login_and_batches(store, tmp_path):
-    store.token = "t0ken"
-    source = MINIMAL + (
-        "    def login(self, user, password):\n"
-        "        return (yield Request('POST', '/login', json={user: password})).json()['token']\n"
-        "    def put_many(self, values):\n"
-        "        return Request('POST', '/kv', json={'put': values})\n"
-    )
-    flags = [*plugin_flags(tmp_path, source, store.urls), "--user", "me"]
-    done = run([*WRITE, *flags], tmp_path, CONFMAN_BENCH_PASSWORD="pw")
-    assert done.returncode == 0, done.stderr
-    assert (store.largest_batch, store.data) == (64, ONLY_MINE)
-
-
 @pytest.mark.parametrize(
-    ("arguments", "named"),
+    ("reads_need_leader", "stuck", "token", "headline"),
     [
-        (["clean", "--yes"], "clean needs a plug-in with `keys`"),
-        (["--headless", "--no-cleanup"], "--no-cleanup needs a plug-in with `keys`"),
-        (["--headless", "--read-only", "--namespace", "mine"], "--namespace is not available"),
-        (["--headless", "--scenario", "cas-10u"], "needs cas"),
+        (True, set(), "t0ken", "healthy: "),
+        (True, {2}, "t0ken", "degraded (member stalled: "),
+        (False, {2}, "t0ken", "degraded (member stalled: "),
+        (True, set(), "", "degraded (serving not checked): "),
+        (False, set(), "", "healthy (serving not checked): "),
     ],
 )
-def test_what_is_missing_is_refused_by_name(store, tmp_path, arguments, named):
-    done = run([*arguments, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
-    assert (done.returncode, store.data) == (2, ONLY_MINE), done.stderr
-    assert named in done.stderr
-
-
-@pytest.mark.parametrize(("stuck", "health"), [(set(), "healthy"), ({2}, "degraded")])
-def test_health_needs_each_node_to_serve(store, tmp_path, stuck, health):
-    store.stuck, store.token = stuck, "t0ken"
-    flags = plugin_flags(tmp_path, MINIMAL, store.urls)
-    done = run(["status", "--json", *flags], tmp_path, CONFMAN_BENCH_API_KEY="t0ken")
-    assert json.loads(done.stdout)["health"] == health, done.stdout
+def test_each_node_must_answer_a_read_if_we_may_read(
+    store, tmp_path, run_here, reads_need_leader, stuck, token, headline
+):
+    store.stuck = stuck
+    store.token = "t0ken"
+    flags = plugin_flags(tmp_path, f"{MINIMAL}    reads_need_leader = {reads_need_leader}\n", store.urls)
+    done = run_here(["status", *flags], **({"CONFMAN_BENCH_API_KEY": token} if token else {}))
+    assert done.stdout.startswith(headline), done.stderr

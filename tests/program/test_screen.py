@@ -29,7 +29,7 @@ NODE, POLLING, RENDERER = (
 
 
 def test_a_key_runs_a_scenario_and_q_leaves_a_whole_terminal(home):
-    screen = TerminalProgram([*SCREEN_DEMO, "--duration", "1"], home)
+    screen = TerminalProgram([*SCREEN_DEMO, "--duration", "1", "--rate", "20"], home)
     try:
         screen.wait_idle()
         screen.note_ports()
@@ -53,7 +53,7 @@ def test_a_key_runs_a_scenario_and_q_leaves_a_whole_terminal(home):
 
 def test_a_stopped_run_is_still_verified(home):
     with Server() as server:
-        screen = TerminalProgram(["--nodes", server.url, "--host", server.url], home)
+        screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--rate", "50"], home)
         try:
             screen.wait_idle()
             screen.press("2")
@@ -71,10 +71,10 @@ def test_a_stopped_run_is_still_verified(home):
         screen.assert_nothing_left()
 
 
-def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home):
+def test_a_screen_that_was_written_over_is_drawn_again_and_its_end_says_what_stayed(home):
     """On a console, whose font has few signs and which has 16 colours, whatever the terminal before it had."""
     with Server() as server:
-        screen = TerminalProgram(["--nodes", server.url, "--host", server.url], home, TERM="linux")
+        screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--payload", "64KB"], home, TERM="linux")
         try:
             screen.wait_idle()
             screen.wait_shows("scenarios")
@@ -93,6 +93,7 @@ def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home):
                 wait_for(lambda: psutil.Process(screen.process.pid).status() == psutil.STATUS_STOPPED, "the stop")
                 drawn_after(lambda: screen.process.send_signal(signal.SIGCONT))
             assert screen.leave() == 0, "the keys still work"
+            screen.wait_shows("confman-tui: about 6.2 MB stay on each node's disk")
         finally:
             screen.end()
         drawn = screen.written.decode()
@@ -102,7 +103,7 @@ def test_the_whole_screen_is_drawn_again_where_something_wrote_over_it(home):
 
 
 def test_sigkill_of_the_screen_leaves_no_process(home):
-    screen = TerminalProgram(SCREEN_DEMO, home)
+    screen = TerminalProgram([*SCREEN_DEMO, "--demo-nodes", "1"], home)
     try:
         screen.wait_idle()
         screen.note_ports()

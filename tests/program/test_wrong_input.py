@@ -9,6 +9,7 @@ import threading
 
 import pytest
 
+from tests.support.hosted_program import run_hosted
 from tests.support.program import PROGRAM, environment, run
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import DEADLINE_S
@@ -48,6 +49,15 @@ WRONG = [
     (["--demo", "--demo-election-timeout", "300-150"], ["300"]),
     (["--scenario=--"], ["--scenario", "needs a value"]),
     (["--output-dir", "x" * 300], ["--output-dir", "file name too long"]),
+    (["--namespace", "a"], ["--namespace needs --read-only: this program writes only to its own namespaces"]),
+    (["--read-only"], ["--read-only needs --namespace NAME, whose keys are read"]),
+    (["--namespace", "a b", "--read-only"], ["is not a valid namespace name"]),
+    (
+        ["--namespace", "a", "--read-only", "--scenario", "write-1u"],
+        ["--read-only: write-1u writes; choose from read-1u, read-10u"],
+    ),
+    (["--namespace", "a", "--read-only", "--demo"], ["--read-only writes nothing, so leave --demo out"]),
+    (["--namespace", "a", "--read-only", "--tier", "large"], ["--read-only writes nothing, so leave --tier out"]),
 ]
 
 
@@ -70,14 +80,13 @@ def test_a_program_that_is_started_so_says_no_more(arguments, tmp_path):
     assert (ended.returncode, ended.stdout) == (2, "")
 
 
-@pytest.mark.heavy
-def test_a_settings_file_that_can_not_be_one(tmp_path):
+def test_a_settings_file_that_can_not_be_one(tmp_path, run_here):
     """None of them makes it wait, nor run out of stack."""
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
 
     def refused(named, config_home=tmp_path / "config"):
-        ended = run(["--print-config"], tmp_path, XDG_CONFIG_HOME=str(config_home))
+        ended = run_here(["--print-config"], XDG_CONFIG_HOME=str(config_home))
         assert named in sentence_of(ended.stderr)
         assert "config.toml" in ended.stderr
         assert ended.returncode == 2
@@ -95,7 +104,7 @@ def test_a_settings_file_that_can_not_be_one(tmp_path):
 @pytest.mark.heavy
 def test_a_folder_of_its_own_that_can_not_be_made(node, tmp_path):
     folder = tmp_path / ("x" * 300)
-    ended = run(["--headless", "--nodes", node.urls[0]], tmp_path, XDG_STATE_HOME=str(folder))
+    ended = run_hosted(["--headless", "--nodes", node.urls[0]], tmp_path, XDG_STATE_HOME=str(folder))
     assert ended.returncode == 2, ended.stderr
     last = ended.stderr.strip().splitlines()[-1]
     assert f"the folder {folder}/confman-tui can't be created: file name too long; XDG_STATE_HOME" in last
@@ -120,7 +129,7 @@ def test_a_terminal_that_can_not_show_a_screen(given, named, tmp_path):
 
 @pytest.mark.heavy
 def test_a_name_that_does_not_resolve(tmp_path):
-    ended = run(["--headless", "--nodes", "http://no-such-host.invalid:6100"], tmp_path)
+    ended = run_hosted(["--headless", "--nodes", "http://no-such-host.invalid:6100"], tmp_path)
     assert "no-such-host.invalid" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
@@ -128,7 +137,7 @@ def test_a_name_that_does_not_resolve(tmp_path):
 @pytest.mark.heavy
 def test_an_output_folder_that_is_a_file(tmp_path):
     (tmp_path / "taken").write_text("mine")
-    ended = run(["--headless", "--output-dir", "taken"], tmp_path)
+    ended = run_hosted(["--headless", "--output-dir", "taken"], tmp_path)
     assert "taken" in sentence_of(ended.stderr)
     assert ended.returncode == 2
     assert (tmp_path / "taken").read_text() == "mine"
@@ -138,13 +147,13 @@ def test_an_output_folder_that_is_a_file(tmp_path):
 @pytest.mark.linux
 def test_an_output_folder_that_is_read_only(tmp_path):
     """/proc takes no files, not even root's."""
-    ended = run(["--headless", "--output-dir", "/proc/confman"], tmp_path)
+    ended = run_hosted(["--headless", "--output-dir", "/proc/confman"], tmp_path)
     assert "/proc/confman" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
 
-def test_no_terminal_says_use_headless(tmp_path):
-    ended = run([], tmp_path)
+def test_no_terminal_says_use_headless(run_here):
+    ended = run_here([])
     assert "--headless" in sentence_of(ended.stderr)
     assert ended.returncode == 2
 
@@ -173,7 +182,7 @@ def test_a_terminal_in_but_a_pipe_out(tmp_path):
 def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-    ended = run(["--headless", "--nodes", f"http://127.0.0.1:{port}", "--wait", "1"], tmp_path)
+    ended = run_hosted(["--headless", "--nodes", f"http://127.0.0.1:{port}", "--wait", "1"], tmp_path)
     assert ended.returncode == 3
     assert "Traceback" not in ended.stderr
     last = ended.stderr.strip().splitlines()[-1]
@@ -185,7 +194,7 @@ def test_no_cluster_is_exit_3_and_lists_the_tried_addresses(tmp_path):
 def test_a_port_that_the_demo_needs_is_taken(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        ended = run(["--demo", "--headless", "--demo-nodes", "1", "--demo-ports", str(port)], tmp_path)
+        ended = run_hosted(["--demo", "--headless", "--demo-nodes", "1", "--demo-ports", str(port)], tmp_path)
     assert ended.returncode == 2
     assert str(port) in ended.stderr.strip().splitlines()[-1]
     assert "Traceback" not in ended.stderr
@@ -217,7 +226,7 @@ def test_a_node_that_is_no_confman(tmp_path):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _OtherServer) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://127.0.0.1:{server.server_address[1]}"
-        ended = run(["--headless", "--nodes", address], tmp_path)
+        ended = run_hosted(["--headless", "--nodes", address], tmp_path)
         server.shutdown()
     assert ended.returncode == 3
     last = ended.stderr.strip().splitlines()[-1]
@@ -228,7 +237,6 @@ def test_a_node_that_is_no_confman(tmp_path):
     assert "\x1b" not in ended.stderr
 
 
-@pytest.mark.heavy
 @pytest.mark.parametrize(
     ("table", "named"),
     [
@@ -238,16 +246,16 @@ def test_a_node_that_is_no_confman(tmp_path):
     ],
     ids=["action", "shared", "no key"],
 )
-def test_print_config_checks_the_keys_as_the_screen_does(table, named, tmp_path):
+def test_print_config_checks_the_keys_as_the_screen_does(table, named, tmp_path, run_here):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
     file.write_text(f"[keys]\n{table}\n", encoding="utf-8")
-    ended = run(["--print-config"], tmp_path)
+    ended = run_here(["--print-config"])
     sentence = sentence_of(ended.stderr)
     assert ended.returncode == 2
     for words in named:
         assert words in sentence
     file.write_text('[keys]\nstop = "z"\n', encoding="utf-8")
-    shown = run(["--print-config"], tmp_path)
+    shown = run_here(["--print-config"])
     assert shown.returncode == 0, shown.stderr
     assert "keys.stop" in shown.stdout

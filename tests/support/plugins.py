@@ -74,6 +74,8 @@ class OddStore:
         """Returns ``store``, ``drop`` (acknowledged all the same) or ``error``."""
         self.keyed = False
         """Whether a read gets ``{KEY: VALUE}`` instead of ``{"value": VALUE}``."""
+        self.truncates = False
+        """Whether a read of a workload's key gets its value without the last character."""
         self.revisions = Counter[str]()
         self._swapping = threading.Lock()
         self.deletes = True
@@ -100,7 +102,10 @@ class OddStore:
     def _execute(self, call: dict) -> tuple[int, object]:
         if "get" in call:
             key = call["get"]
-            return 200, {key if self.keyed else "value": self.data.get(key), "revision": self.revisions[key]}
+            value = self.data.get(key)
+            if value and self.truncates and "/item-" in key:
+                value = value[:-1]
+            return 200, {key if self.keyed else "value": value, "revision": self.revisions[key]}
         if "swap" in call:
             return self._swap(call["swap"], call["revision"], call["value"])
         if "list" in call:

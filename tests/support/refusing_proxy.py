@@ -6,7 +6,7 @@ import http.client
 import threading
 import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import urlsplit
@@ -15,7 +15,8 @@ _HOP_HEADERS = ("connection", "content-length", "transfer-encoding", "host")
 
 
 class Proxies:
-    def __init__(self) -> None:
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
         self.urls: list[str] = []
         self.denies = False
         self.limit_per_s: float | None = None
@@ -34,7 +35,7 @@ class Proxies:
         with self._lock:
             status = 403 if self.denies else None
             if (limit := self.limit_per_s) is not None:
-                now = time.monotonic()
+                now = self._clock()
                 tokens, at = self._buckets.get(node, (limit, now))
                 tokens = min(limit, tokens + (now - at) * limit)
                 status = 429 if tokens < 1 else status
