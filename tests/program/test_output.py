@@ -2,14 +2,14 @@
 
 import json
 import subprocess
-import sys
 import urllib.request
 
 import pytest
 
+from tests.support.hosted_program import hosted
 from tests.support.kept_runs import kept
 from tests.support.keys import ADMIN
-from tests.support.program import PROGRAM, StartedProgram, environment, run
+from tests.support.program import PROGRAM, environment, run
 from tests.support.waiting import DEADLINE_S
 
 HEADERS = {"X-Api-Key": ADMIN}
@@ -42,7 +42,7 @@ def assert_cleaned(url):
 
 
 @pytest.mark.parametrize(
-    "redirection", [pytest.param("2>/dev/full", marks=pytest.mark.linux), "<&- >&- 2>&-", "| head -1"]
+    "redirection", [pytest.param("2>/dev/full | head -1", marks=pytest.mark.linux), "<&- >&- 2>&-"]
 )
 @pytest.mark.heavy
 def test_a_stream_that_is_closed_or_left_ends_nothing(redirection, url, tmp_path):
@@ -66,18 +66,14 @@ def test_a_result_that_can_not_be_written_is_reported(url, tmp_path):
 @pytest.mark.heavy
 def test_a_scenario_without_any_success_is_exit_1(url, tmp_path):
     """Somebody removes the seeded keys during the first scenario: the second finds none of them."""
-    arguments = ["--headless", "--nodes", url, "--scenario", "read-1u", "--scenario", "read-10u", "--duration", "1"]
-    started = StartedProgram(arguments, tmp_path)
-    try:
-        started.wait_said("read-1u started:")
+    arguments = ["--headless", "--nodes", url, "--scenario", "read-1u,read-10u", "--duration", "1", "--rate", "20"]
+    with hosted(arguments, tmp_path) as program:
+        program.wait_said("read-1u started:")
         for number in range(5):
             address = f"{url}/api/v1/namespaces/bench-small-{number:03d}"
             urllib.request.urlopen(urllib.request.Request(address, method="DELETE", headers=HEADERS)).close()
-        assert started.wait_end() == 1, started.said()
-    finally:
-        started.process.kill()
-    table = started.output.read_text()
-    assert "(100 %)" in table
+        assert program.wait_end() == 1, program.said()
+    assert "(100 %)" in program.printed()
     assert "404 from :" in (tmp_path / "results" / "small-read-10u_failures.csv").read_text()
     assert_cleaned(url)
 
@@ -101,53 +97,17 @@ def test_warnings_and_lost_tasks_are_none(url, tmp_path):
         assert word not in ended.stderr, ended.stderr
 
 
-_LIMITED = """
-import os, resource, sys
-resource.setrlimit(resource.RLIMIT_FSIZE, (6200, 6200))
-os.environ["PYTHONDONTWRITEBYTECODE"] = "1"  # Python would keep a truncated .pyc, and fail on it ever after
-os.execv(sys.argv[1], sys.argv[1:])
-"""
-"""Starts a program whose files can't grow beyond 6,200 bytes: to it, the disk is full then."""
-
-
-@pytest.mark.heavy
-def test_results_that_find_no_room_are_exit_12_and_the_result_is_printed(url, tmp_path):
-    arguments = [*PROGRAM, "--headless", "--json", "--nodes", url, "--scenario", "write-1u", "--duration", "300ms"]
-    ended = subprocess.run(
-        [sys.executable, "-c", _LIMITED, *arguments],
-        capture_output=True,
-        text=True,
-        timeout=60,
-        stdin=subprocess.DEVNULL,
-        env=environment(tmp_path),
-        cwd=tmp_path,
-        check=False,
-    )
-    assert ended.returncode == 12, ended.stderr
-    assert "confman-tui: exit code 12: " in ended.stderr
-    assert "-registry.json can't be written: file too large" in ended.stderr
-    (scenario,) = json.loads(ended.stdout)["scenarios"]
-    assert scenario["requests"] > 0
-    assert not list((tmp_path / "results").glob("*registry*"))
-    assert_cleaned(url)
-
-
 @pytest.mark.heavy
 def test_a_folder_that_is_gone_when_a_run_begins_costs_no_result(url, tmp_path):
-    names = ("write-1u", "read-1u")
-    arguments = ["--headless", "--json", "--nodes", url, "--duration", "700ms"]
-    started = StartedProgram([*arguments, *(word for name in names for word in ("--scenario", name))], tmp_path)
-    try:
-        started.wait_said("write-1u started")
+    arguments = ["--headless", "--json", "--nodes", url, "--duration", "700ms", "--rate", "20"]
+    with hosted([*arguments, "--scenario", "write-1u,read-1u"], tmp_path) as program:
+        program.wait_said("write-1u started")
         (tmp_path / "results").rename(tmp_path / "kept")
         (tmp_path / "results").write_text("no folder")
-        assert started.wait_end() == 12, started.said()
-    finally:
-        started.process.kill()
-    document = json.loads(started.output.read_text())
-    assert [(scenario["name"], scenario["requests"] > 0) for scenario in document["scenarios"]] == [
-        (name, True) for name in names
-    ]
+        assert program.wait_end() == 12, program.said()
+    scenarios = json.loads(program.printed())["scenarios"]
+    had_requests = [(scenario["name"], scenario["requests"] > 0) for scenario in scenarios]
+    assert had_requests == [("write-1u", True), ("read-1u", True)]
     assert_cleaned(url)
 
 

@@ -16,7 +16,8 @@ from confman_tui.observer.logs.new_messages import LEARNING_S
 from tests.support import shifted_log
 from tests.support.consul import consul_cluster
 from tests.support.etcd_members import etcd_members
-from tests.support.program import PROGRAM, environment, run, runs
+from tests.support.hosted_program import hosted, run_hosted
+from tests.support.program import PROGRAM, environment, runs
 from tests.support.services import sshd
 from tests.support.vault import vault_cluster
 from tests.support.waiting import wait_for
@@ -123,9 +124,9 @@ def test_an_election_has_its_logged_steps_by_files_and_through_ssh_with_a_wrong_
 )
 def test_a_line_reaches_a_file_only_if_the_user_says_so(tmp_path, flags, has_events, has_lines):
     with etcd_members() as cluster:
-        arguments = "--headless --scenario write-1u --duration 8 --allow-faults --yes --late 0"
+        arguments = "--headless --scenario write-1u --duration 7 --rate 10 --allow-faults --yes --late 0"
         arguments += f" --verbose --json --report html --nodes {','.join(cluster.urls)} {flags}"
-        done = run([*arguments.split(), "--faults", "pause leader @2s for 4s"], tmp_path, timeout_s=120)
+        done = run_hosted([*arguments.split(), "--faults", "pause leader @2s for 4s"], tmp_path)
     assert done.stdout, done.stderr
     result = json.loads((tmp_path / "results/small-write-1u_summary.json").read_text())
     written = done.stdout + done.stderr + "".join(map(text_of, tmp_path.rglob("*")))
@@ -139,12 +140,12 @@ def test_a_line_reaches_a_file_only_if_the_user_says_so(tmp_path, flags, has_eve
 @pytest.mark.etcd
 def test_a_log_command_that_prints_nothing_is_named_after_an_election(tmp_path):
     def states():
-        return {log["state"] for line in watch.lines("election") for log in line["context"]["unread_logs"]}
+        return {log["state"] for line in watch.events("election") for log in line["context"]["unread_logs"]}
 
     with etcd_members() as cluster, ExitStack() as stack:
         command = f"sh -c 'touch {tmp_path}/{{port}}.followed; echo no permission; exec sleep 300'"
-        watch = Watch(tmp_path / "home", cluster.urls, ["--log-cmd", command], {})
-        stack.callback(watch.end)
+        arguments = ["watch", "--json", "--nodes", ",".join(cluster.urls), "--poll-timeout", "2s", "--log-cmd", command]
+        watch = stack.enter_context(hosted(arguments, tmp_path))
         wait_for(lambda: len(list(tmp_path.glob("*.followed"))) == 3, "the log commands")
         cluster.leader().kill()
         assert wait_for(states) == {"command_silent"}
@@ -154,8 +155,8 @@ def test_a_log_command_that_prints_nothing_is_named_after_an_election(tmp_path):
 def test_the_times_of_snapshots_are_saved_without_their_lines(tmp_path, monkeypatch):
     monkeypatch.setenv("ETCD_SNAPSHOT_COUNT", "10")
     with etcd_members(steady=True) as cluster:
-        arguments = f"--headless --scenario write-10u --duration 4 --nodes {','.join(cluster.urls)}"
-        done = run(arguments.split(), tmp_path, timeout_s=120)
+        arguments = f"--headless --scenario write-10u --duration 4 --rate 20 --nodes {','.join(cluster.urls)}"
+        done = run_hosted(arguments.split(), tmp_path)
         logs = "".join(text_of(member.folder / f"{member.name}.log") for member in cluster.members)
     snapshots = json.loads((tmp_path / "results/small-write-10u_summary.json").read_text())["snapshots"]
     assert 0 < snapshots["count"] <= logs.count("saved snapshot")

@@ -1,6 +1,7 @@
 """Each kind of child process is killed, stopped or given a bug during a run."""
 
 import json
+import pkgutil
 import time
 from contextlib import contextmanager, suppress
 
@@ -10,14 +11,16 @@ import pytest
 from confman_tui.core.supervision import take_unexpected
 from confman_tui.faults.guard import Guard, Task, Undo
 from confman_tui.settings.faults.kinds import FaultKind
-from tests.support.program import StartedProgram
+from tests.support.hosted_program import hosted
+from tests.support.program import StartedProgram, runs
 from tests.support.terminal import LEFT_ALTERNATE_SCREEN, TerminalProgram
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
 STOPPED_S = 4.0
-WRITES = "--scenario write-1u"
+ONE_NODE = "--demo-nodes 1"
+WRITES = f"{ONE_NODE} --scenario write-1u --rate 20"
 OBSERVER = "observer.process"
 READER = "observer.node_reader"
 STREAMS = "observer.stream_process"
@@ -29,10 +32,10 @@ ON_WRITES = "session.monitors.incidents:IncidentTracker.on_writes"
 LINES = {
     OBSERVER: f"{WRITES} --check-reads strict",
     READER: WRITES,
-    STREAMS: "--system etcd --scenario watch-10u",
-    RELAY: f"--system etcd {WRITES} --demo-rtt 2ms",
+    STREAMS: f"--system etcd {ONE_NODE} --scenario watch-10u --users 1",
+    RELAY: "--system etcd --scenario write-1u --rate 20 --demo-rtt 2ms",
     WORKER: f"{WRITES} --workers 1",
-    LOCUSTFILE_WORKER: "-f reader.py",
+    LOCUSTFILE_WORKER: f"{ONE_NODE} -f reader.py --users 1",
 }
 LOCUSTFILE = """
 from locust import FastHttpUser, constant, task
@@ -68,25 +71,47 @@ if {word!r} in sys.orig_argv:
 """
 
 
-def on_etcd(*values):
-    return pytest.param(*values, marks=[pytest.mark.etcd, pytest.mark.slow])
+def on_etcd(*values, marks=()):
+    return pytest.param(*values, marks=[pytest.mark.etcd, *marks])
+
+
+class OwnProcess(StartedProgram):
+    def printed(self):
+        return self.output.read_text()
 
 
 @contextmanager
-def running(line, home, duration, **variables):
-    (home / "reader.py").write_text(LOCUSTFILE)
-    flags = ["--headless", "--json", "--demo", "--demo-ports", "auto", "--duration", duration]
-    program = StartedProgram([*flags, *line.split()], home, **variables)
+def in_own_process(arguments, home, **variables):
+    program = OwnProcess(arguments, home, **variables)
     try:
-        program.wait_said("req/s")
         yield program
         wait_for(lambda: not program.family(), lambda: f"processes left: {program.family()}")
     finally:
         program.process.kill()
 
 
+def has_run_for_a_second(home):
+    return any(path.read_text().count("\n") > 1 for path in home.glob("results/runs/*/*_timeline.csv.part"))
+
+
+@contextmanager
+def running(module, home, duration, **variables):
+    """Yield a program whose run needs the child with this module. A hosted program has all of them but the observer."""
+    (home / "reader.py").write_text(LOCUSTFILE)
+    flags = ["--headless", "--json", "--demo", "--demo-ports", "auto", "--duration", duration]
+    start = in_own_process if module == OBSERVER else hosted
+    earlier_children = set(psutil.Process().children(recursive=True))
+    with start([*flags, *LINES[module].split()], home, **variables) as program:
+        wait_for(lambda: has_run_for_a_second(home), program.said)
+        program.children = lambda: set(psutil.Process().children(recursive=True)) - earlier_children
+        first_children = program.children()
+        yield program
+    children = first_children | program.children()
+    wait_for(lambda: not any(runs(child.pid) for child in children), lambda: f"the end of {children}")
+
+
 def child_of(program, module):
-    for child in program.family():
+    for child in program.children():
         with suppress(psutil.Error):
             if f"confman_tui.{module}" in child.cmdline():
                 return child
@@ -94,7 +119,7 @@ def child_of(program, module):
 
 
 def reasons_of(program):
-    return "\n".join(reason["text"] for reason in json.loads(program.output.read_text())["reasons"])
+    return "\n".join(reason["text"] for reason in json.loads(program.printed())["reasons"])
 
 
 def with_bug(home, word, place):
@@ -107,10 +132,9 @@ def with_bug(home, word, place):
     return {"PYTHONPATH": str(home / "planted")}
 
 
-def assert_ends_with_traceback(program):
-    (program.home / "trigger").touch()
+def assert_ends_with_traceback(program, home):
     assert program.wait_end() == 70, program.said()
-    (traceback,) = program.home.glob("results/traceback-*.txt")
+    (traceback,) = home.glob("results/traceback-*.txt")
     assert "ZeroDivisionError" in traceback.read_text()
 
 
@@ -126,7 +150,7 @@ def assert_ends_with_traceback(program):
     ],
 )
 def test_a_killed_child_is_in_the_verdict(tmp_path, module, exit_code, reason):
-    with running(LINES[module], tmp_path, "10") as program:
+    with running(module, tmp_path, "6") as program:
         child = child_of(program, module)
         child.kill()
         if module in (OBSERVER, READER):
@@ -143,11 +167,11 @@ def test_a_killed_child_is_in_the_verdict(tmp_path, module, exit_code, reason):
         on_etcd(STREAMS, 0, "the watches were not observed"),
         on_etcd(RELAY, 0, "our relay between the nodes was suspended"),
         (WORKER, 7, "invalid"),
-        pytest.param(LOCUSTFILE_WORKER, 0, "the load's requests were not observed", marks=pytest.mark.slow),
+        (LOCUSTFILE_WORKER, 0, "the load's requests were not observed"),
     ],
 )
 def test_a_stopped_child_is_in_the_verdict_and_is_no_downtime(tmp_path, module, exit_code, reason):
-    with running(LINES[module], tmp_path, "12") as program:
+    with running(module, tmp_path, "8") as program:
         child = child_of(program, module)
         child.suspend()
         time.sleep(STOPPED_S)  # the sleep is the fault
@@ -155,7 +179,7 @@ def test_a_stopped_child_is_in_the_verdict_and_is_no_downtime(tmp_path, module, 
             child.resume()
         assert program.wait_end() == exit_code, program.said()
     assert reason in reasons_of(program)
-    (run,) = json.loads(program.output.read_text())["scenarios"]
+    (run,) = json.loads(program.printed())["scenarios"]
     assert not [outage for outage in run["outages"] if outage["seconds"] >= STOPPED_S and not outage["unobserved_s"]]
 
 
@@ -164,29 +188,36 @@ def test_a_stopped_child_is_in_the_verdict_and_is_no_downtime(tmp_path, module, 
     [
         (OBSERVER, "observer.reports:Outbox.flush"),
         (READER, "observer.node_meter:NodeMeter.read"),
-        on_etcd(STREAMS, ":_StreamRunner._report"),
-        on_etcd(RELAY, "launch.links.relayed_connection:_Side.forward"),
+        on_etcd(STREAMS, ":_StreamRunner._report", marks=[pytest.mark.slow]),
+        on_etcd(RELAY, "launch.links.relayed_connection:_Side.forward", marks=[pytest.mark.slow]),
         (WORKER, "load.workers.worker_run:WorkerRun._flush_writes"),
         pytest.param(LOCUSTFILE_WORKER, "load.locustfiles.reporter:Reporter.tick", marks=pytest.mark.slow),
     ],
 )
 def test_a_bug_in_a_child_ends_the_run(tmp_path, module, place):
-    with running(LINES[module], tmp_path, "120", **with_bug(tmp_path, f"confman_tui.{module}", place)) as program:
-        assert_ends_with_traceback(program)
+    with running(module, tmp_path, "120", **with_bug(tmp_path, f"confman_tui.{module}", place)) as program:
+        (tmp_path / "trigger").touch()
+        assert_ends_with_traceback(program, tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("line", "place"),
+    ("module", "place"),
     [
-        pytest.param(WRITES, "session.event_log.event_file:EventsWriter._flush", id="thread"),
-        pytest.param(WRITES, ON_POLL, id="callback"),
-        pytest.param(WRITES, "load.request_sender:UserRequestSender._attempt_until_final", id="request"),
-        pytest.param(LINES[WORKER], "load.workers.master_side.master:Master._check_worker", id="greenlet"),
+        pytest.param(READER, "session.event_log.event_file:EventsWriter._flush", id="thread"),
+        pytest.param(READER, ON_POLL, id="callback"),
+        pytest.param(READER, "load.request_sender:UserRequestSender._attempt_until_final", id="request"),
+        pytest.param(WORKER, "load.workers.master_side.master:Master._check_worker", id="greenlet"),
     ],
 )
-def test_a_bug_in_the_main_process_ends_the_run(tmp_path, line, place):
-    with running(line, tmp_path, "120", **with_bug(tmp_path, "--headless", place)) as program:
-        assert_ends_with_traceback(program)
+def test_a_bug_in_the_main_process_ends_the_run(tmp_path, module, place):
+    def fail_once(*arguments, **keywords):
+        bug.undo()
+        raise ZeroDivisionError
+
+    class_name, _, method = place.rpartition(".")
+    with running(module, tmp_path, "120") as program, pytest.MonkeyPatch.context() as bug:
+        bug.setattr(pkgutil.resolve_name(f"confman_tui.{class_name}"), method, fail_once)
+        assert_ends_with_traceback(program, tmp_path)
 
 
 def test_a_guard_with_a_bug_reports_it_and_still_undoes_its_fault(tmp_path, monkeypatch):
@@ -207,17 +238,18 @@ def test_a_guard_with_a_bug_reports_it_and_still_undoes_its_fault(tmp_path, monk
 @pytest.mark.parametrize(
     ("command", "prepare", "place"),
     [
-        pytest.param(["--duration", "120"], TerminalProgram.start_writing, ON_WRITES, id="run"),
+        pytest.param(["--duration", "120", "--rate", "20"], TerminalProgram.start_writing, ON_WRITES, id="run"),
         pytest.param([], TerminalProgram.wait_idle, ON_POLL, id="idle"),
         pytest.param(["watch"], lambda program: program.wait_shows("★"), ON_POLL, id="watch"),
     ],
 )
 def test_the_dashboard_closes_and_says_why(tmp_path, command, prepare, place):
     bug = with_bug(tmp_path, "--demo", place)
-    program = TerminalProgram([*command, "--demo", "--demo-ports", "auto"], tmp_path, **bug)
+    program = TerminalProgram([*command, "--demo", "--demo-ports", "auto", *ONE_NODE.split()], tmp_path, **bug)
     try:
         prepare(program)
-        assert_ends_with_traceback(program)
+        (tmp_path / "trigger").touch()
+        assert_ends_with_traceback(program, tmp_path)
         wait_for(lambda: b"internal error" in program.written.partition(LEFT_ALTERNATE_SCREEN)[2], program.said)
     finally:
         program.end()

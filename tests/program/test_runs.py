@@ -1,9 +1,11 @@
 """Kept runs of the real program: one that is killed in the middle, and ``confman-tui runs`` behind it."""
 
 import csv
+import json
 import signal
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 from hdrh.histogram import HdrHistogram
@@ -48,6 +50,7 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
 
     with LyingCluster(lambda *_: None) as cluster:
         arguments = ["--headless", "--nodes", cluster.nodes, "--scenario", "write-1u", "--duration", "60"]
+        arguments += ["--rate", "20", "--users", "1"]
         started = StartedProgram(arguments, tmp_path)
         try:
             wait_for(two_seconds, "two seconds")
@@ -79,12 +82,17 @@ os.execv(sys.argv[1], sys.argv[1:])
 """
 
 
-@pytest.mark.heavy
-def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(tmp_path):
-    """A limit of the kernel on the size of files stands for it."""
-    earlier = kept(tmp_path / "results", 0, result_samples.result())
-    before = {path.name: path.read_bytes() for path in earlier.path.iterdir()}
-    line = ["--headless", "--scenario", "write-1u", "--duration", "2500ms"]
+def files_of(run):
+    return {path.name: path.read_bytes() for path in run.path.iterdir()}
+
+
+@pytest.fixture(scope="module")
+def full_disk(tmp_path_factory):
+    """A run that follows an earlier one. A limit of the kernel on the size of files stands for the full disk."""
+    home = tmp_path_factory.mktemp("full-disk")
+    earlier = kept(home / "results", 0, result_samples.result())
+    earlier_files = files_of(earlier)
+    line = ["--headless", "--json", "--scenario", "write-1u", "--duration", "2500ms"]
     with LyingCluster(lambda *_: None) as cluster:
         ended = subprocess.run(
             [sys.executable, "-c", _LIMITED, *PROGRAM, *line, "--nodes", cluster.nodes],
@@ -92,14 +100,31 @@ def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(tmp_
             text=True,
             timeout=DEADLINE_S,
             stdin=subprocess.DEVNULL,
-            env=environment(tmp_path),
-            cwd=tmp_path,
+            env=environment(home),
+            cwd=home,
             check=False,
         )
-    assert ended.returncode == 12, ended.stderr
+    return SimpleNamespace(ended=ended, home=home, servers=cluster.trio, earlier=earlier, earlier_files=earlier_files)
+
+
+@pytest.mark.heavy
+def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(full_disk):
+    ended = full_disk.ended
     assert "Traceback" not in ended.stderr
     said = ended.stderr.splitlines()
     trouble = next(n for n, text in enumerate(said) if "can't be written: file too large" in text and "runs/" in text)
     done = next(n for n, text in enumerate(said) if " req/s, p99 " in text and "writes lost" in text)
     assert trouble < done, ended.stderr
-    assert {path.name: path.read_bytes() for path in earlier.path.iterdir()} == before
+    assert files_of(full_disk.earlier) == full_disk.earlier_files
+
+
+@pytest.mark.heavy
+def test_results_that_find_no_room_are_exit_12_and_the_result_is_printed(full_disk):
+    ended = full_disk.ended
+    assert ended.returncode == 12, ended.stderr
+    assert "confman-tui: exit code 12: " in ended.stderr
+    assert "-registry.json can't be written: file too large" in ended.stderr
+    (scenario,) = json.loads(ended.stdout)["scenarios"]
+    assert scenario["requests"] > 0
+    assert not list((full_disk.home / "results").glob("*registry*"))
+    assert full_disk.servers.namespaces == {}

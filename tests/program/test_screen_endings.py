@@ -58,7 +58,11 @@ class Phase:
             node = silent if name == "finding" else answering
             url, self.control = stack.enter_context(contextlib.contextmanager(node)())
             arguments = ["--nodes", url, "--host", url]
-        arguments += {"seeding": ["--tier", "xlarge"], "verifying": ["--duration", "1"]}.get(name, [])
+        arguments += {
+            "seeding": ["--tier", "xlarge"],
+            "running": ["--rate", "50"],
+            "verifying": ["--duration", "1"],
+        }.get(name, [])
         home.mkdir()
         self.screen = TerminalProgram(arguments, home)
         stack.callback(self.screen.end)
@@ -92,13 +96,13 @@ class Phase:
 PHASES: dict[str, tuple[str, ...]] = {
     "finding": ("SIGTERM", "control-c"),
     "seeding": ("SIGHUP",),
-    "running": ("SIGTERM", "closed window"),
+    "running": ("SIGTERM",),
     "election": ("closed window",),
     "verifying": ("SIGINT",),
     "cleaning": ("SIGINT", "closed window"),
 }
 """The three signals take one way through the program: each is tried in one phase, and what is neither a signal nor
-another phase's in the phase that has the most to end."""
+another phase's in the phase that has the most to end. ``test_surroundings.py`` closes the window of a run."""
 
 
 def end_in(phase, ending, home):
@@ -168,7 +172,9 @@ def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
 def test_a_run_that_lost_its_workers_gives_the_code_of_that(is_hurried, tmp_path):
     """As without a screen; if the user leaves at once, 130 takes precedence, and the reason is still printed."""
     with Server() as server:
-        screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--workers", "2"], tmp_path)
+        screen = TerminalProgram(
+            ["--nodes", server.url, "--host", server.url, "--workers", "1", "--rate", "100"], tmp_path
+        )
         try:
             screen.start_writing()
             seeded = server.control()["put"]

@@ -2,11 +2,12 @@
 
 import json
 import shlex
+import sys
+from pathlib import Path
 
 import pytest
 
 from tests.support.confman_server import TOLD_TOKEN, Server
-from tests.support.launches import MANUAL_FILES, PATH_WITH_PYTHON, write_manual_files
 from tests.support.program import run
 from tests.support.saved_texts import saved_texts
 
@@ -21,7 +22,12 @@ LAUNCH_ENV = {
 }
 INHERITED = {"SERVICE_TOKEN": f"{PLANTED}-inherited", "CACHE_URL": f"redis://:{PLANTED}-inherited-url@cache.invalid"}
 FLAGS = f"--password {PLANTED}-flag --api-key={PLANTED}-joined-flag"
-TABLES = f"""
+LAUNCH_FILE = f"""
+system = "confman"
+command = "sh {{here}}/node.sh {FLAGS}"
+
+[env]
+HTTP_PORT = "{{port}}"
 SIGNING_SECRET = "{PLANTED}-{{name}}"
 
 [files]
@@ -37,19 +43,22 @@ log "$@"
 [ -z "$CRASH" ] || exit 1
 while sleep 0.3; do log "$@"; done &
 """
+SERVE = f"""
+cd {shlex.quote(str(Path(__file__).parents[2]))}
+sleep 3600 | {shlex.quote(sys.executable)} -m tests.support.confman_server --port $HTTP_PORT
+"""
+"""The server ends with its input."""
 REPORTS = "--report html --report markdown --report junit"
 
 
 def run_launched(folder, line):
     """Run a command on the launch file, and return its exit code and everything that it printed."""
-    write_manual_files(folder)
-    (folder / "node.sh").write_text(LOG_EVERYTHING + MANUAL_FILES["node.sh"])
-    launch_file = MANUAL_FILES["mykv.toml"].replace("node.sh", f"node.sh {FLAGS}")
-    (folder / "mykv.toml").write_text(launch_file + TABLES)
+    (folder / "node.sh").write_text(LOG_EVERYTHING + SERVE)
+    (folder / "mykv.toml").write_text(LAUNCH_FILE)
     variables = [word for name, value in LAUNCH_ENV.items() for word in ("--launch-env", f"{name}={value}")]
     summary = str(folder / "results" / "step-summary.md")
-    arguments = [*shlex.split(line), *variables]
-    done = run(arguments, folder, timeout_s=300, PATH=PATH_WITH_PYTHON, GITHUB_STEP_SUMMARY=summary, **INHERITED)
+    arguments = [*shlex.split(line), "--demo-nodes", "1", *variables]
+    done = run(arguments, folder, timeout_s=300, GITHUB_STEP_SUMMARY=summary, **INHERITED)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -58,8 +67,8 @@ def leaks(texts):
 
 
 def test_a_run_its_files_and_its_reports(tmp_path):
-    line = f"--headless --launch mykv.toml --scenario write-1u --duration 3 --label {PLANTED}-flag --verbose {REPORTS}"
-    _, printed = run_launched(tmp_path, line)
+    line = "--headless --launch mykv.toml --scenario write-1u --duration 3 --rate 10"
+    _, printed = run_launched(tmp_path, f"{line} --label {PLANTED}-flag --verbose {REPORTS}")
     saved = saved_texts(tmp_path / "results")
     by_name = {path.name: text for path, text in saved.items()}
     assert {"run.json", "nodes.log", "events.ndjson.gz", "step-summary.md"} <= by_name.keys(), printed
@@ -86,17 +95,18 @@ def test_a_servers_reply_hides_an_inherited_value_and_its_endpoint_does_not(tmp_
     with Server() as server:
         server.seed([("app", "key")])
         server.control(mode="tells_token")
-        line = f"--headless {server.url} --read-only --namespace app --scenario read-1u --duration 2 --json {workers}"
-        done = run(shlex.split(line), tmp_path, SERVICE_TOKEN=TOLD_TOKEN, AUTH_SERVER=server.url)
+        line = f"--headless {server.url} --read-only --namespace app --scenario read-1u --duration 1 --json {workers}"
+        done = run([*shlex.split(line), "--rate", "10"], tmp_path, SERVICE_TOKEN=TOLD_TOKEN, AUTH_SERVER=server.url)
+        assert server.control()["put"] == 0
     assert "bad token (hidden)" in done.stdout, done.stderr
     assert server.url in done.stdout
     assert leaks({**saved_texts(tmp_path / "results"), "printed": done.stdout + done.stderr}) == []
 
 
-@pytest.mark.slow
 def test_an_experiment(tmp_path):
     vary = f"--vary QUEUE_URL=amqp://a:{PLANTED}-one@q,amqp://a:{PLANTED}-two@q"
-    _, printed = run_launched(tmp_path, f"ab mykv.toml {vary} --pairs 3 --users 1 --duration 1 --warmup 0 {REPORTS}")
+    load = "--users 1 --duration 500ms --warmup 0"
+    _, printed = run_launched(tmp_path, f"ab mykv.toml {vary} --pairs 3 {load} {REPORTS}")
     saved = saved_texts(tmp_path / "results")
     assert any(path.name == "experiment.json" for path in saved), printed
     assert leaks({**saved, "printed": printed}) == []

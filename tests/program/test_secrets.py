@@ -10,8 +10,8 @@ import psutil
 import pytest
 
 from confman_tui.core.environment import SECRET_VARIABLES
-from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.settings.options import SETTINGS
+from tests.support.lying_servers import LyingCluster
 from tests.support.program import HEADLESS_DEMO, StartedProgram, environment, run
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -26,12 +26,13 @@ def test_every_secret_setting_is_a_secret_variable():
 @pytest.mark.heavy
 @pytest.mark.linux
 def test_no_child_of_a_run_has_them(tmp_path):
-    arguments = [*HEADLESS_DEMO, "--scenario", "write-10u", "--duration", "60", "--workers", "1"]
+    arguments = [*HEADLESS_DEMO, "--demo-nodes", "1", "--scenario", "write-1u", "--duration", "60"]
+    arguments += ["--rate", "10", "--workers", "1"]
     program = StartedProgram(arguments, tmp_path, **SECRETS)
     try:
         program.wait_said(" started")
         children = [child for child in program.family() if child.pid != program.process.pid]
-        assert len(children) >= 5  # three nodes, the observer and the worker
+        assert len(children) >= 4  # the node, the observer, the reader and the worker
         for child in children:
             with suppress(psutil.NoSuchProcess):
                 assert SECRET not in child.environ().values(), child.cmdline()
@@ -56,13 +57,14 @@ def test_what_a_library_starts_does_not_have_them(tmp_path):
 def test_a_fault_command_has_the_other_variables_only(tmp_path):
     seen = tmp_path / "seen"
     command = shlex.join(["sh", "-c", f"env > {seen}", "{port}"])
-    with DemoCluster(ports="auto") as cluster:
-        assert cluster.wait_ready(DEADLINE_S)
-        arguments = ["--headless", "--nodes", ",".join(cluster.urls), "--scenario", "write-1u", "--duration", "60"]
+    with LyingCluster(lambda *_: None) as cluster:
+        arguments = ["--headless", "--nodes", cluster.nodes, "--scenario", "write-1u", "--duration", "60"]
         arguments += [
+            "--rate",
+            "10",
             "--yes",
             "--faults",
-            "pause follower @2s for 5s",
+            "pause follower @1s for 5s",
             "--pause-cmd",
             command,
             "--resume-cmd",

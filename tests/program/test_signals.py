@@ -12,6 +12,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED
 from confman_tui.core.signals import EXIT_SIGNALS
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
+from tests.support.hosted_program import hosted
 from tests.support.odd_servers import free_port
 from tests.support.program import PROGRAM, StartedProgram, environment, full_pipe, signal_until_ended
 from tests.support.stalling_cluster import StallingCluster, all_but_health, everything
@@ -126,29 +127,26 @@ def test_the_second_ends_a_worker(tmp_path):
     """It waits for its requests in flight, and their node answers nothing any more."""
     given = {TOKEN_VARIABLE: "00112233445566778899aabbccddeeff"}
     address = f"127.0.0.1:{free_port()}"
-    homes = [tmp_path / name for name in ("master", "worker")]
+    (elsewhere := tmp_path / "worker").mkdir()
     with Server() as server:
         node = ["--nodes", server.url, "--host", server.url, "--scenario", "write-10u"]
         # only the worker's users write, and neither their requests nor the run end by themselves
         lasting = ["--probe", "off", "--request-timeout", "60s", "--duration", "10m"]
         expecting = ["--headless", *node, *lasting, "--expect-workers", "1", "--master-bind", address]
-        programs = []
-        try:
-            for home, arguments in zip(homes, (expecting, ["worker", "--master", address]), strict=True):
-                home.mkdir()
-                programs.append(StartedProgram(arguments, home, **given))
-            master, worker = programs
-            master.wait_said("write-10u started")
-            served = server.control(delay_s=3600.0)["put"]
-            wait_for(lambda: server.control()["put"] >= served + 10, "a request in flight of each user")
-            worker.process.send_signal(signal.SIGTERM)
-            worker.wait_said("repeat to quit immediately")
-            assert signal_until_ended(worker.process, signal.SIGINT) == EXIT_INTERRUPTED, worker.said()
-            assert "Traceback" not in worker.said()
-            worker.assert_nothing_left()
-        finally:
-            for program in programs:
-                program.process.kill()
+        with hosted(expecting, tmp_path, **given) as master:
+            worker = StartedProgram(["worker", "--master", address], elsewhere, **given)
+            try:
+                master.wait_said("write-10u started")
+                served = server.control(delay_s=3600.0)["put"]
+                wait_for(lambda: server.control()["put"] >= served + 10, "a request in flight of each user")
+                worker.process.send_signal(signal.SIGTERM)
+                worker.wait_said("repeat to quit immediately")
+                assert signal_until_ended(worker.process, signal.SIGINT) == EXIT_INTERRUPTED, worker.said()
+                assert "Traceback" not in worker.said()
+                worker.assert_nothing_left()
+            finally:
+                worker.process.kill()
+                server.control(delay_s=0.0)
 
 
 DEAF = """
@@ -165,7 +163,7 @@ def test_the_second_ends_the_demo_cluster(tmp_path):
     first.mkdir()
     (first / "sitecustomize.py").write_text(DEAF)
     path = os.pathsep.join([str(first), os.environ.get("PYTHONPATH", "")])
-    started = StartedProgram(["demo", "--demo-ports", "auto"], tmp_path, PYTHONPATH=path)
+    started = StartedProgram(["demo", "--demo-ports", "auto", "--demo-nodes", "1"], tmp_path, PYTHONPATH=path)
     try:
         wait_for(lambda: "ends it." in started.output.read_text(), started.said)
         started.note_ports()

@@ -19,7 +19,7 @@ from tests.support.program import HEADLESS_DEMO, PROGRAM, StartedProgram, enviro
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
 
-SHORT_RUN = [*HEADLESS_DEMO, "--demo-nodes", "1", "--scenario", "write-1u", "--duration", "3"]
+SHORT_RUN = [*HEADLESS_DEMO, "--demo-nodes", "1", "--scenario", "write-1u", "--rate", "20", "--duration", "3"]
 
 
 @pytest.mark.parametrize("text", ["out\r", " out ", "\ufeffout", "out\u200b\n", '"out"\r', "out\u00a0"])
@@ -66,7 +66,9 @@ def test_files_follow_the_umask_and_truncated_ones_are_reported(tmp_path):
 
 @pytest.mark.heavy
 def test_the_tui_follows_the_window_and_exits_130_when_it_closes(tmp_path):
-    tui = TerminalProgram([*SCREEN_DEMO, "--demo-nodes", "1"], tmp_path, COLUMNS="200", LINES="60", TEXTUAL_PRESS="q")
+    tui = TerminalProgram(
+        [*SCREEN_DEMO, "--demo-nodes", "1", "--rate", "20"], tmp_path, COLUMNS="200", LINES="60", TEXTUAL_PRESS="q"
+    )
     try:
         fcntl.ioctl(tui.main, termios.TIOCSWINSZ, struct.pack("HHHH", 28, 90, 0, 0))
         tui.start_writing()
@@ -76,6 +78,9 @@ def test_the_tui_follows_the_window_and_exits_130_when_it_closes(tmp_path):
         assert tui.wait_end() == 130
     finally:
         tui.end()
+    assert b"Traceback" not in tui.written
+    assert (tmp_path / "results" / "small-write-10u_summary.json").exists(), "the figures so far"
+    tui.assert_nothing_left()
 
 
 @pytest.mark.heavy

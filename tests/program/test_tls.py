@@ -6,12 +6,13 @@ import pytest
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_OK, EXIT_USAGE
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
+from tests.support.hosted_program import hosted, run_hosted
 from tests.support.odd_servers import free_port
-from tests.support.program import StartedProgram, run
+from tests.support.program import run
 from tests.support.tls_cluster import Authority, tls_cluster
 
 TOKEN = "00112233445566778899aabbccddeeff"
-RUN = ["--headless", "--scenario", "mixed-10u", "--duration", "1", "--json"]
+RUN = ["--headless", "--scenario", "mixed-10u", "--duration", "1", "--rate", "30", "--json"]
 
 
 @pytest.fixture(scope="module")
@@ -22,10 +23,9 @@ def cluster(tmp_path_factory):
 
 @pytest.mark.heavy
 def test_a_run_over_tls(cluster, tmp_path):
-    ended = run(
+    ended = run_hosted(
         [*RUN, *cluster.flags, "--ca-file", str(cluster.authority.file), "--workers", "1"],
         tmp_path,
-        timeout_s=270,
         CONFMAN_BENCH_REQUEST_TIMEOUT="60",
     )
     assert ended.returncode == EXIT_OK, ended.stderr
@@ -42,21 +42,15 @@ def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
     """Each is given the CA itself."""
     trusting, given = ["--ca-file", str(cluster.authority.file)], {TOKEN_VARIABLE: TOKEN}
     address = f"127.0.0.1:{free_port()}"
-    master, worker = (tmp_path / name for name in ("master", "worker"))
-    master.mkdir()
-    worker.mkdir()
+    (elsewhere := tmp_path / "worker").mkdir()
     keep = ["--no-cleanup", "--expect-workers", "1", "--master-bind", address]
-    programs = [StartedProgram([*RUN, *keep, *cluster.flags, *trusting], master, **given)]
-    try:
-        programs.append(StartedProgram(["worker", "--master", address, *trusting], worker, **given))
-        assert [each.wait_end() for each in programs] == [EXIT_OK, EXIT_OK], [each.said() for each in programs]
-    finally:
-        for each in programs:
-            each.process.kill()
-    (scenario,) = json.loads(programs[0].output.read_text())["scenarios"]
+    with hosted([*RUN, *keep, *cluster.flags, *trusting], tmp_path, **given) as master:
+        worker = run(["worker", "--master", address, *trusting], elsewhere, **given)
+        assert worker.returncode == EXIT_OK, worker.stderr
+        scenario = master.scenario()
     assert scenario["requests"] > 0
     assert scenario["failures"] == 0
-    ended = run(["clean", "--yes", *cluster.flags, *trusting], tmp_path)
+    ended = run_hosted(["clean", "--yes", *cluster.flags, *trusting], tmp_path)
     assert ended.returncode == EXIT_OK, ended.stderr
     assert "bench-small-000" in ended.stdout
     assert "namespaces removed" in ended.stdout
@@ -64,7 +58,7 @@ def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
 
 @pytest.mark.heavy
 def test_insecure_is_stated(cluster, tmp_path):
-    ended = run([*RUN, *cluster.flags, "--insecure"], tmp_path)
+    ended = run_hosted([*RUN, *cluster.flags, "--insecure"], tmp_path)
     assert ended.returncode == EXIT_OK, ended.stderr
     assert ended.stderr.count("certificates of nodes are not checked") == 1
     document = json.loads(ended.stdout)
@@ -84,8 +78,8 @@ def test_a_certificate_of_an_unknown_ca_ends_the_program_with_one_sentence(clust
     assert "Traceback" not in ended.stderr
 
 
-def test_a_file_of_cas_that_is_not_there_is_wrong_usage(tmp_path):
-    ended = run([*RUN, "--ca-file", "nowhere.pem"], tmp_path)
+def test_a_file_of_cas_that_is_not_there_is_wrong_usage(run_here):
+    ended = run_here([*RUN, "--ca-file", "nowhere.pem"])
     assert ended.returncode == EXIT_USAGE
     (line,) = ended.stderr.strip().splitlines()
     assert "nowhere.pem' is not there" in line

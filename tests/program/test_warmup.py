@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.program import run
+from tests.support.hosted_program import run_hosted
 
 pytestmark = pytest.mark.heavy
 
@@ -13,7 +13,7 @@ DEMO = ["--headless", "--demo", "--demo-ports", "auto", "--demo-nodes", "1", "--
 
 def measured(home, *flags):
     """The last scenario's JSON, which its manifest must agree with."""
-    done = run([*DEMO, "--warmup", "1", "--duration", "0.3", "--json", *flags], home)
+    done = run_hosted([*DEMO, "--warmup", "1", "--duration", "0.3", "--json", *flags], home)
     assert done.returncode == 0, done.stderr
     results = json.loads(done.stdout)["scenarios"]
     manifests = [json.loads(path.read_text()) for path in home.glob("results/runs/*/run.json")]
@@ -35,7 +35,7 @@ def test_keys_that_a_locustfile_adds_in_its_warm_up_are_counted(tmp_path):
     (tmp_path / "own.py").write_text(
         "import os\nfrom locust import HttpUser, constant, task\n"
         "class Writer(HttpUser):\n"
-        "    wait_time = constant(0.01)\n"
+        "    wait_time = constant(0.05)\n"
         "    @task\n"
         "    def write(self):\n"
         "        self.count = getattr(self, 'count', 0) + 1\n"

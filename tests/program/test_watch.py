@@ -12,13 +12,14 @@ import pytest
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import ElectionMeasured
 from tests.support.counting_cluster import CountingCluster
+from tests.support.hosted_program import run_hosted
 from tests.support.odd_servers import free_port
-from tests.support.program import StartedProgram, run
+from tests.support.program import StartedProgram
 from tests.support.waiting import until
 
 
 @pytest.mark.heavy
-async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
+async def test_an_election_is_told_and_only_polls_are_sent(tmp_path, run_here):
     async with CountingCluster() as cluster:
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--json", "--threshold", "elections.count<1"]
         program = StartedProgram([*arguments, "--listen", "127.0.0.1:0"], tmp_path)
@@ -53,7 +54,7 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
     assert json.loads((kept / "run.json").read_text())["figures"]["elections"] == 1
     events = [event for _, event in EventsReader(kept / "events.ndjson.gz")]
     assert [one.election.new_leader for one in events if isinstance(one, ElectionMeasured)][-1] == second.url
-    report = run(["report", "latest", "--format", "markdown"], tmp_path).stdout
+    report = run_here(["report", "latest", "--format", "markdown"]).stdout
     assert "failed (threshold failed)** · 1 election since" in report
     assert f"| :{second.url.rpartition(':')[2]} | 3 → 4 |" in report
 
@@ -62,7 +63,7 @@ async def test_an_election_is_told_and_only_polls_are_sent(tmp_path):
 async def test_it_ends_by_itself_with_the_verdict_on_its_thresholds(tmp_path):
     async with CountingCluster() as cluster:
         arguments = ["watch", "--nodes", ",".join(cluster.urls), "--headless", "--for", "100ms"]
-        done = await asyncio.to_thread(run, [*arguments, "--threshold", "elections.count>0"], tmp_path)
+        done = await asyncio.to_thread(run_hosted, [*arguments, "--threshold", "elections.count>0"], tmp_path)
     assert done.returncode == 9
     assert re.match(r"failed \(threshold failed\): no elections since \d\d:\d\d, never without a leader", done.stdout)
     assert re.search(r"\d+ requests sent", done.stdout)
@@ -77,7 +78,7 @@ def test_a_threshold_about_writes_is_refused(run_here):
 @pytest.mark.heavy
 def test_a_cluster_that_is_gone_does_not_pass_for_holding_no_elections(tmp_path):
     arguments = ["watch", "--nodes", f"http://127.0.0.1:{free_port()}", "--json", "--for", "100ms"]
-    done = run([*arguments, "--threshold", "elections.count<1"], tmp_path)
+    done = run_hosted([*arguments, "--threshold", "elections.count<1"], tmp_path)
     assert (done.returncode, json.loads(done.stdout.splitlines()[-1])["verdict"]) == (3, "failed")
     assert "connection refused" in done.stderr
 

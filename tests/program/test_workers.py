@@ -20,6 +20,7 @@ from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
+from tests.support.hosted_program import hosted
 from tests.support.kept_files import contents
 from tests.support.odd_servers import free_port
 from tests.support.program import StartedProgram
@@ -30,7 +31,7 @@ from tests.support.waiting import DEADLINE_S, wait_for
 TOKEN = "00112233445566778899aabbccddeeff"
 GIVEN = {TOKEN_VARIABLE: TOKEN}
 WORKER = "confman_tui.load.workers.local_worker"
-SERVED = ["--headless", "--no-cleanup", "--probe", "0", "--scenario", "write-10u"]
+SERVED = ["--headless", "--no-cleanup", "--probe", "0", "--scenario", "write-10u", "--rate", "50", "--users", "10"]
 
 
 def served(server):
@@ -61,7 +62,7 @@ def workers_of(started):
 def test_workers_from_elsewhere_join_and_make_the_load_unless_they_are_of_another_version(tmp_path):
     with Server() as server:
         master = StartedProgram(
-            [*served(server), "--expect-workers", "2", "--duration", "2s", "--json"], place(tmp_path, "master")
+            [*served(server), "--expect-workers", "2", "--duration", "1s", "--json"], place(tmp_path, "master")
         )
         programs = [master]
         try:
@@ -249,38 +250,25 @@ def test_no_worker_outlives_a_killed_program(tmp_path):
         worker.assert_nothing_left()
 
 
-@pytest.mark.slow
+@pytest.mark.heavy
 def test_a_worker_sends_to_its_own_nodes_only_and_who_has_another_token_does_not_join(tmp_path):
+    address = f"127.0.0.1:{free_port()}"
+    other = {TOKEN_VARIABLE: "0f1e2d3c4b5a69788796a5b4c3d2e1f0"}
+    joining = ["worker", "--master", address]
     with Server() as server:
-        address = f"127.0.0.1:{free_port()}"
-        other = {TOKEN_VARIABLE: "0f1e2d3c4b5a69788796a5b4c3d2e1f0"}
         arguments = [*served(server), "--workers", "1", "--expect-workers", "1", "--duration", "2s", "--json"]
-        master = StartedProgram([*arguments, "--master-bind", address], place(tmp_path, "master"), **GIVEN)
-        strict = ["worker", "--master", address, "--nodes", "http://127.0.0.1:1"]
-        programs = [master]
-        try:
+        with hosted([*arguments, "--master-bind", address, "--wait", "10m"], tmp_path, **GIVEN) as master:
             master.wait_said("workers join:")
-            stranger = StartedProgram(
-                ["worker", "--master", address, "--wait", "3s"], place(tmp_path, "stranger"), **other
-            )
-            programs.append(stranger)
-            master.wait_said("a connection to")
-            programs.append(StartedProgram(strict, place(tmp_path, "strict"), **GIVEN))
-            assert programs[2].wait_end() == 2, programs[2].said()
-            assert f"the master sends to {server.url}, which this worker's --nodes do not name" in programs[2].said()
-            assert stranger.wait_end() == 3, stranger.said()
-            assert f"is not a master, or has another {TOKEN_VARIABLE} than this worker" in stranger.said()
-            assert master.wait_end() == 7, master.said()
-        finally:
-            for program in programs:
-                program.process.kill()
-        for program in programs:
-            assert "Traceback" not in program.said()
-            program.assert_nothing_left()
-        assert master.said().count("without the workers' token was refused") == 1
-        (row,) = json.loads(master.output.read_text())["scenarios"]
-        assert f"its --nodes do not name {server.url}" in row["invalid"]
+            stranger = run_program([*joining, "--wait", "3s"], place(tmp_path, "stranger"), **other)
+            strict = run_program([*joining, "--nodes", "http://127.0.0.1:1"], place(tmp_path, "strict"), **GIVEN)
+            row = master.scenario(exit_code=7)
         assert row["requests"] == written(server) > 0, "the other worker's"
+    assert (stranger.returncode, strict.returncode) == (3, 2), stranger.stderr + strict.stderr
+    assert f"is not a master, or has another {TOKEN_VARIABLE} than this worker" in stranger.stderr
+    assert f"the master sends to {server.url}, which this worker's --nodes do not name" in strict.stderr
+    assert "Traceback" not in stranger.stderr + strict.stderr + master.said()
+    assert master.said().count("without the workers' token was refused") == 1
+    assert f"its --nodes do not name {server.url}" in row["invalid"]
 
 
 @pytest.mark.heavy
