@@ -54,17 +54,17 @@ def test_an_open_loop_on_a_queue_has_the_rate_that_the_server_served(tmp_path, w
 
 @pytest.mark.parametrize("workers", ["", "--workers 1"])
 def test_a_last_request_that_hangs_counts_for_latency_only(tmp_path, workers):
-    line = f"--scenario read-10u --duration 4 --request-timeout 10s {workers}"
-    reported, log = run_on(one_hangs(3, 3, otherwise=0.05), line, tmp_path)
-    assert_agrees(reported, log)
-    assert reported["duration_s"] > 5.9
+    line = f"--scenario read-10u --duration 2 --request-timeout 10s {workers}"
+    reported, log = run_on(one_hangs(1, 2.5, otherwise=0.05), line, tmp_path)
+    assert_agrees(reported, log, duration_s=2)
+    assert reported["duration_s"] > 3.4
 
 
 @pytest.mark.parametrize("last_takes_s", [1.2, 3])
 def test_a_locustfile_is_measured_from_its_first_user_to_its_stop(tmp_path, last_takes_s):
     (tmp_path / "writer.py").write_text(LOCUSTFILE.format(start_up_s=1.4))
-    line = "-f writer.py --reads leader --duration 5 --threshold write.rps[1s]>130 -- --stop-timeout 10"
-    reported, log = run_on(one_hangs(3, last_takes_s, otherwise=0.05), line, tmp_path)
+    line = "-f writer.py --reads leader --duration 4 --threshold write.rps[1s]>130 -- --stop-timeout 10"
+    reported, log = run_on(one_hangs(2, last_takes_s, otherwise=0.05), line, tmp_path)
     assert_agrees(reported, log, duration_s=log[-1].arrived_s)
     assert (reported["hung_requests"], reported["lower_bounds"]) == (0, [])
 
