@@ -1,7 +1,6 @@
 """``confman-tui hunt`` as a whole, with real processes."""
 
 import json
-import os
 import signal
 
 import pytest
@@ -15,21 +14,34 @@ from tests.support.waiting import wait_for
 pytestmark = pytest.mark.heavy
 
 
-@pytest.mark.slow
-def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp_path, monkeypatch):
-    write_manual_files(tmp_path)
-    monkeypatch.chdir(tmp_path)
-    monkeypatch.setitem(os.environ, "PATH", PATH_WITH_PYTHON)
-    plugin = tmp_path / "mykv.py"
-    broken_delete = "\n    def delete(self, key):\n        return self.put(key, 'still here')\n"
-    plugin.write_text(plugin.read_text() + broken_delete)
-    result = api.hunt("mykv.toml", pattern="power-cuts", skip="delete", keep_going=True, shrink_for=0, for_="10m")
-    assert (result.exit_code, result.json["violation"]) == (5, "lost data"), result.summary
-    assert result.violations["lost data"] == result.reproduce
-    program, *arguments = result.reproduce
-    repeated = run([*arguments, "--json"], tmp_path, timeout_s=280, PATH=PATH_WITH_PYTHON)
-    assert (program, repeated.returncode) == ("confman-tui", 5), repeated.stderr
-    assert json.loads(repeated.stdout)["scenarios"][0]["verification"]["lost"] > 0
+class TestAStoreWithoutAJournal:
+    @pytest.fixture(scope="class")
+    def folder(self, tmp_path_factory):
+        return tmp_path_factory.mktemp("store")
+
+    @pytest.fixture(scope="class")
+    def hunt(self, folder):
+        """Its deletes are broken too, and are skipped."""
+        write_manual_files(folder)
+        plugin = folder / "mykv.py"
+        broken_delete = "\n    def delete(self, key):\n        return self.put(key, 'still here')\n"
+        plugin.write_text(plugin.read_text() + broken_delete)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.chdir(folder)
+            patch.setenv("PATH", PATH_WITH_PYTHON)
+            return api.hunt("mykv.toml", pattern="power-cuts", skip="delete", keep_going=True, shrink_for=0, for_="10m")
+
+    def test_it_is_found_out(self, hunt):
+        assert (hunt.exit_code, hunt.json["violation"]) == (5, "lost data"), hunt.summary
+        assert hunt.violations["lost data"] == hunt.reproduce
+        assert hunt.reproduce[0] == "confman-tui"
+
+    @pytest.mark.slow
+    @pytest.mark.timeout(600)
+    def test_the_hunts_command_loses_its_writes_again(self, hunt, folder):
+        repeated = run([*hunt.reproduce[1:], "--json"], folder, timeout_s=280, PATH=PATH_WITH_PYTHON)
+        assert repeated.returncode == 5, repeated.stderr
+        assert json.loads(repeated.stdout)["scenarios"][0]["verification"]["lost"] > 0
 
 
 def start_hunt(program, pattern=""):
@@ -43,7 +55,7 @@ def start_hunt(program, pattern=""):
     ("end", "exit_codes"),
     [
         (lambda program: program.press("q"), (0, 11)),  # by whether the first trial has ended
-        (lambda program: program.press("\x03"), (130,)),
+        pytest.param(lambda program: program.press("\x03"), (130,), marks=pytest.mark.slow),
         pytest.param(lambda program: program.press("\x03\x03"), (130,), marks=pytest.mark.slow),
         pytest.param(lambda program: program.process.send_signal(signal.SIGTERM), (130,), marks=pytest.mark.slow),
         (lambda program: program.hang_up(), (130,)),
