@@ -18,7 +18,7 @@ from tests.support.ready_cluster import ready_cluster
 
 @pytest.fixture(scope="module")
 def node() -> Iterator[DemoCluster]:
-    """It ends with the module, since a minute of its idling costs as much as a new start."""
+    """It ends with the module, since a minute of its idling costs more than a new start."""
     with ready_cluster(1) as cluster:
         yield cluster
 
