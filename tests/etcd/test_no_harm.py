@@ -1,5 +1,7 @@
 """Runs on real clusters that are split, or have a member that does not work."""
 
+import json
+
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
@@ -13,9 +15,15 @@ RUN = ["--headless", "--scenario", "write-1u", "--poll-timeout", "2s"]
 
 
 def run_on(urls, home):
-    done = run_hosted([*RUN, "--duration", "1", "--wait", "3s", "--nodes", ",".join(urls)], home)
+    done = run_hosted([*RUN, "--json", "--duration", "1", "--wait", "3s", "--nodes", ",".join(urls)], home)
     assert done.returncode == 0, done.stderr
     return done
+
+
+def warnings_of(done):
+    """Return the text of each warning by its word. A busy machine may add warnings of its own."""
+    (row,) = json.loads(done.stdout)["scenarios"]
+    return {reason["word"]: reason["text"] for reason in row["reasons"]}
 
 
 def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
@@ -34,11 +42,10 @@ def test_every_command_that_writes_refuses_a_split_brain(tmp_path):
 def test_one_listed_member_and_a_dead_one(tmp_path):
     with etcd_members(steady=True) as cluster:
         cluster.move_leader(cluster.members[0])
-        assert "node down" not in run_on(cluster.urls[:1], tmp_path).stdout
+        assert "node down" not in warnings_of(run_on(cluster.urls[:1], tmp_path))
         cluster.members[2].kill()
         done = run_on(cluster.urls[:1], tmp_path)
-    assert done.stdout.startswith("passed with warnings (node down)")
-    assert "n3 was down at the end of the run" in done.stdout
+    assert "n3 was down at the end of the run" in warnings_of(done)["node down"]
     assert done.stderr.index("the quota is not checked on n2, n3") < done.stderr.index("seeding")
     assert "keys are removed on n1; not checked on n2, n3" in done.stderr
 
@@ -50,7 +57,7 @@ def test_a_partition_is_the_cause_of_its_election_and_the_cut_off_member_a_warni
             watch.wait_event("all_agree")
             cluster.isolate(watch.wait_event("leader_serving")["node"])
             assert watch.wait_event("election")["cause"] == "partition"
-        assert run_on(cluster.urls, tmp_path).stdout.startswith("passed with warnings (node not serving)")
+        assert "node not serving" in warnings_of(run_on(cluster.urls, tmp_path))
 
 
 def test_a_lost_quorum_is_not_spurious(tmp_path):

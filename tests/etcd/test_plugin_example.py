@@ -31,7 +31,8 @@ def test_status_and_the_default_scenarios(tmp_path):
 def test_a_drill_with_only_the_required_methods(tmp_path):
     with etcd_members() as cluster:
         before, flags = cluster.leader().url, plugin_flags(tmp_path, BARE, cluster.urls)
-        drill = document("drill --fault pause --rounds 1 --request-timeout 1s --allow-faults --yes", flags, tmp_path)
+        line = "drill --fault pause --rounds 1 --users 3 --request-timeout 1s --allow-faults --yes"
+        drill = document(line, flags, tmp_path)
         assert drill["rounds"][0]["new_leader"] == cluster.leader().url != before
         assert drill["rounds"][0]["term_after"] is None
         assert cluster.key_count() == 0

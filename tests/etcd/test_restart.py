@@ -40,7 +40,7 @@ async def test_an_emptied_cluster_is_seeded_again_and_a_missing_key_is_lost(tmp_
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
     prepare_locust()
     recorded = RecordedEvents()
-    with etcd_members(steady=True) as cluster:
+    with etcd_members(1) as cluster:
         flags = {"duration": "1s", "rate": "20", "poll-timeout": "5s"}
         settings = settings_for(",".join(cluster.urls), tmp_path, *flags.items())
         session = Session(settings, recorded, make_demo, interactive=True)

@@ -54,8 +54,8 @@ class Etcd(EtcdCluster):
 
 @pytest.fixture(scope="module")
 def etcd():
-    """A cluster in which someone else holds lease 7."""
-    with Etcd() as cluster:
+    """One member, on which someone else holds lease 7."""
+    with Etcd(1) as cluster:
         wait_for(lambda: cluster.post("kv/range", key="AA=="))
         cluster.post("lease/grant", ID=7, TTL=3600)
         yield cluster
@@ -144,14 +144,15 @@ def test_without_their_process_both_checks_are_inconclusive(etcd, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["grpc", "http"])
-def test_a_resumed_leader_is_blamed_exactly_when_it_revokes_leases(etcd, tmp_path, protocol):
+def test_a_resumed_leader_is_blamed_exactly_when_it_revokes_leases(tmp_path, protocol):
     """etcd 3.5.16 does that after some pauses; its own counter of expired leases tells which."""
-    before = etcd.expirations()
     flags = ["--scenario", "lease-10u", "--faults", "pause leader @3s for 7s", "--allow-faults", "--protocol", protocol]
-    with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
-        program.wait_end()
-        revoked = etcd.expirations() - before
-        leases = findings(program, 5 if revoked else 0)["leases"]
+    with Etcd() as etcd:
+        wait_for(lambda: etcd.post("kv/range", key="AA=="))
+        with running(["--headless", *etcd.flags, *flags], tmp_path) as program:
+            program.wait_end()
+            revoked = etcd.expirations()
+            leases = findings(program, 5 if revoked else 0)["leases"]
     print(protocol, revoked, leases["summary"])
     assert leases["metrics"]["revoked_early"] == revoked
 

@@ -7,7 +7,6 @@ from urllib.request import urlopen
 import pytest
 
 from confman_tui.launch.etcd import EtcdCluster
-from tests.support.etcd_members import STEADY_MS
 from tests.support.hosted_program import hosted, run_hosted
 from tests.support.program import run
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -33,7 +32,7 @@ class Cluster(EtcdCluster):
 
 @pytest.fixture(scope="module")
 def etcd():
-    with Cluster(election_timeout_ms=STEADY_MS) as cluster:
+    with Cluster(1, election_timeout_ms=(300, 600)) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         yield cluster
 
