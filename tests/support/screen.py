@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import os
 from collections.abc import AsyncIterator, Iterable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from dataclasses import dataclass
+from itertools import takewhile
 from pathlib import Path
+from unittest.mock import patch
 
 from textual.pilot import Pilot
 
-from confman_tui.session.events import Event, Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
+from confman_tui.session.events import Event, Phase, PhaseChanged, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.charts.rendering.drawing import draw
@@ -20,6 +22,7 @@ from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.textual_hacks import PasteTimeoutParser
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
+from tests.support.passing_frames import skip_passing_frames
 
 # What they copy must not end up with whoever runs the tests.
 for _variable in ("TMUX", "TERM_PROGRAM", "__CFBundleIdentifier"):
@@ -63,13 +66,18 @@ class ScreenUnderTest:
         await self.pilot.pause()
 
     async def play(self, timed: Iterable[tuple[float, Event]], until: float = 1e12) -> None:
-        """Emit a story's events at their times, as a screen that keeps pace takes them in."""
-        for at, event in timed:
-            if at > until:
-                break
+        """Emit a story's events at their times, as a screen that keeps pace takes them in.
+
+        Of the samples, only the last is drawn. To draw each one, play one event at a time.
+        """
+        story = list(takewhile(lambda step: step[0] <= until, timed))
+        samples = [index for index, (_, event) in enumerate(story) if isinstance(event, SampleRecorded)]
+        passing_samples = set(samples[:-1])
+        for index, (at, event) in enumerate(story):
             self.clock.now = at
             self.session.emit(event)
-            self.app.on_events_arrived(EventsArrived())
+            with patch.object(self.app, "draw", lambda *panes: None) if index in passing_samples else nullcontext():
+                self.app.on_events_arrived(EventsArrived())
         await self.pilot.pause()
 
     async def after_a_run(self) -> None:
@@ -150,11 +158,13 @@ def make_app(folder: Path, session: FakeSession, clock: TestClock, **options: ob
 
 @asynccontextmanager
 async def open_screen(
-    folder: Path, size: tuple[int, int] = (120, 40), *, found: bool = True, **options: object
+    folder: Path, size: tuple[int, int] = (120, 40), *, found: bool = True, every_frame: bool = False, **options: object
 ) -> AsyncIterator[ScreenUnderTest]:
-    """A running app; by default the demo cluster is found and idle."""
+    """A running app; by default the demo cluster is found and idle. It paints only at rest, unless ``every_frame``."""
     session, clock = FakeSession(), TestClock()
     app = make_app(folder, session, clock, **options)
+    if not every_frame:
+        skip_passing_frames(app)
     async with app.run_test(size=size, notifications=True) as pilot:
         made = ScreenUnderTest(app, session, clock, pilot)
         if found:

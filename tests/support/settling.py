@@ -18,6 +18,7 @@ from textual.pilot import Pilot
 from textual.screen import Screen
 from textual.widget import Widget
 
+from tests.support.passing_frames import paint_skipped_regions
 from tests.support.waiting import DEADLINE_S
 
 
@@ -57,6 +58,7 @@ async def settled(app: App[Any]) -> None:
         waits = getattr(app, "_draw_scheduled", False) or app._resize_event is not None
         waits = waits or getattr(app, "has_queued_input", False)
         if not due and not waits:
+            paint_skipped_regions(app)
             return
         assert time.monotonic() < end, f"not at rest after {DEADLINE_S} s"
         if waits:

@@ -653,7 +653,7 @@ async def test_events_during_a_dialog_are_shown_when_it_closes(tmp_path):
 
 @pytest.mark.heavy
 async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_written(tmp_path):
-    async with open_screen(tmp_path, (120, 60)) as board:
+    async with open_screen(tmp_path, (120, 60), every_frame=True) as board:
         await board.press("u")
         assert isinstance(board.app.screen, OverridesDialog)
         await board.drawn()
@@ -681,7 +681,7 @@ async def test_below_a_dialog_the_screen_stays_true_and_only_what_changed_is_wri
 @pytest.mark.heavy
 async def test_what_changes_in_a_dialog_is_drawn_though_the_screen_below_changes_too(tmp_path):
     """A graph of a dialog stayed blank when the renderer's answer came together with a change below."""
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, every_frame=True) as board:
         await board.press("question_mark")
         await board.drawn()
         dialog = board.app.screen

@@ -185,7 +185,7 @@ def test_a_paste_without_its_end_is_over_after_a_while(monkeypatch):
 @pytest.mark.heavy
 async def test_the_dashboard_looks_the_same_if_textual_renames_what_partial_updates_use(tmp_path, monkeypatch):
     async def rows(folder):
-        async with open_screen(folder) as board:
+        async with open_screen(folder, every_frame=True) as board:
             await board.play(screen_story.election_run(screen_story.START))
             await board.drawn()
             return [list(row.simplify()) for row in textual_hacks.shown_rows(board.app)]

@@ -39,7 +39,7 @@ def without_arguments(self):
 @asynccontextmanager
 async def screen_with_a_bug(folder):
     """Yield a dashboard that must have saved one traceback, without values, by its end."""
-    async with open_screen(folder) as board:
+    async with open_screen(folder, every_frame=True) as board:
         yield board
         assert isinstance(board.app.crash, ZeroDivisionError)
         board.app._exception = None  # or `run_test` raises it
