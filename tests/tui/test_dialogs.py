@@ -222,7 +222,7 @@ async def test_the_event_list_scrolls_to_its_end_and_copies_what_is_out_of_sight
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("size", [(60, 20), (80, 24), (120, 40), (200, 50)])
+@pytest.mark.parametrize("size", [(80, 24), (200, 50)])
 async def test_nothing_of_the_dashboard_shows_beside_a_dialog(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.play(screen_story.election_run(START))

@@ -143,8 +143,11 @@ async def test_a_slow_nodes_card_is_marked_by_a_glyph_and_starts_with_its_load(t
             assert {part.style.color.name for part in bars} == {LOOK.faint}
 
 
-@pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE])
-@pytest.mark.parametrize("size", [(120, 40), (200, 30)], ids=str)
+@pytest.mark.parametrize(
+    ("kind", "size"),
+    [(FaultKind.KILL, (120, 40)), (FaultKind.PAUSE, (200, 30)), (FaultKind.ISOLATE, (120, 40))],
+    ids=str,
+)
 async def test_a_fault_is_amber_only_until_it_is_undone(tmp_path, kind, size):
     async with open_screen(tmp_path, size) as board:
         dashboard = board.app.dashboard

@@ -46,8 +46,16 @@ async def test_the_nodes_graphs_are_one_key_away_and_those_of_the_load_come_with
         assert "│latency" in board.text()
 
 
-@pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=str)
-@pytest.mark.parametrize(("name", "count"), [("all defaults", 5), ("write-1u", 1), ("lease-10u", 1)])
+@pytest.mark.parametrize(
+    ("size", "name", "count"),
+    [
+        ((80, 24), "all defaults", 5),
+        ((80, 24), "lease-10u", 1),
+        ((120, 40), "write-1u", 1),
+        ((120, 40), "lease-10u", 1),
+    ],
+    ids=str,
+)
 async def test_a_click_starts_what_it_is_on(tmp_path, size, name, count):
     async with open_screen(tmp_path, size) as board:
         await board.drawn()

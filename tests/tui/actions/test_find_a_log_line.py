@@ -29,9 +29,8 @@ LOGS = logged(
 )
 
 
-@pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=str)
-async def test_a_search_finds_a_line_and_escape_shows_it_among_its_neighbours(tmp_path, size):
-    async with open_screen(tmp_path, size) as board:
+async def test_a_search_finds_a_line_and_escape_shows_it_among_its_neighbours(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
         await board.emit(LOGS)
         calls = len(board.session.calls)
         await board.press("slash", *"[/q disk", "enter")

@@ -158,7 +158,7 @@ def earlier_session(tmp_path):
     async def activity(session):
         for _ in range(2):
             await run_scenarios_in_turn(session, ["write-10u"])
-        session.settings = replace(session.settings, rounds=2)
+        session.settings = replace(session.settings, rounds=2, users=3)
         await run_drill(session)
 
     return simulated_story(tmp_path, "--duration 1 --fresh", activity)

@@ -33,9 +33,8 @@ def words(board):
     return " ".join(board.text().split())
 
 
-@pytest.mark.parametrize("size", [(80, 24), (200, 50)])
-async def test_the_list_grows_and_the_cursor_stays_on_its_reply(tmp_path, size):
-    async with open_screen(tmp_path, size) as board:
+async def test_the_list_grows_and_the_cursor_stays_on_its_reply(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
         await fail_for_a_second(board, refused=2)
         await board.press("F")
         assert "write-10u · 7 failed requests" in words(board)

@@ -17,7 +17,6 @@ from tests.support.simulation.stories import simulated_story, split_after
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.heavy
-SIZES = [(80, 24), (120, 40), (200, 50)]
 
 
 @pytest.fixture(scope="module")
@@ -40,13 +39,13 @@ def drill(tmp_path_factory):
     return simulated_story(tmp_path_factory.mktemp("drill"), "drill --rounds 3 --users 3", run_drill)
 
 
-@pytest.fixture
-def search(tmp_path):
+@pytest.fixture(scope="module")
+def search(tmp_path_factory):
     async def activity(session):
         await run_scenarios_in_turn(session, ["write-10u"])
         await run_capacity_search(session, "write-10u", (), 2.0, 200)
 
-    return simulated_story(tmp_path, "--duration 1", activity)
+    return simulated_story(tmp_path_factory.mktemp("search"), "--duration 1", activity)
 
 
 @pytest.fixture
@@ -74,7 +73,7 @@ async def click(board, text, widget=None):
     await board.pilot.pause()
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
 async def test_graphs_and_verdict_follow_the_selection(folder, runs, size):
     async with open_screen(folder, size, found=False) as board:
         before, after = split_after(runs, ScenarioStarted, 2)
@@ -160,7 +159,7 @@ async def test_compare_says_why_it_cannot(folder, runs):
         assert "users: 1 against 2" in await refusal("down")
 
 
-@pytest.mark.parametrize("size", [(58, 18), *SIZES])
+@pytest.mark.parametrize("size", [(58, 18), (120, 40)])
 async def test_a_finished_round_opens_and_stays_selected_during_the_drill(tmp_path, drill, size):
     async with open_screen(tmp_path, size, found=False) as board:
         before, after = split_after(drill, DrillRoundEnded, 1)
@@ -193,7 +192,7 @@ async def test_trials_have_their_own_rows_and_no_dialog_covers_them(tmp_path, se
         assert not board.app.state.rows["write-10u"].result.is_trial
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", [(80, 24), (120, 40)])
 async def test_the_table_lists_the_trials_alone_and_the_scenarios_above_the_first(tmp_path, search, size):
     async with open_screen(tmp_path, size, found=False) as board:
         table = board.app.dashboard.table

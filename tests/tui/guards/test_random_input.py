@@ -1,6 +1,6 @@
 """Random keys, bursts, clicks and sizes for the dashboard, a watch and a replay, in the simulation. Other input:
 
-RANDOM_INPUT_SEED=7 RANDOM_INPUT_STEPS=2000 pytest -m heavy tests/tui/guards/test_random_input.py
+RANDOM_INPUT_SEED=7 RANDOM_INPUT_STEPS=2000 pytest -m 'not slow' tests/tui/guards/test_random_input.py
 """
 
 import asyncio
@@ -27,10 +27,16 @@ from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.session import run_command, settings_of
 from tests.support.waiting import until
 
-STEPS = int(os.environ.get("RANDOM_INPUT_STEPS", "150"))
+STEPS = int(os.environ.get("RANDOM_INPUT_STEPS", "60"))
+WEEKLY_STEPS = 150
 RESULTS = Path("results")
 
-pytestmark = [pytest.mark.heavy, pytest.mark.usefixtures("simulation"), pytest.mark.timeout(300 + STEPS)]
+pytestmark = [
+    pytest.mark.heavy,
+    pytest.mark.usefixtures("simulation"),
+    pytest.mark.timeout(300 + max(STEPS, WEEKLY_STEPS)),
+    pytest.mark.parametrize("step_count", [STEPS, pytest.param(WEEKLY_STEPS, marks=pytest.mark.slow)]),
+]
 
 
 @pytest.fixture
@@ -42,8 +48,8 @@ async def cluster(simulation, monkeypatch):
         yield cluster
 
 
-def steps_for(name):
-    return deque(islice(random_steps(f"{name} {seed_from_environment(1)}"), STEPS))
+def steps_for(name, count):
+    return deque(islice(random_steps(f"{name} {seed_from_environment(1)}"), count))
 
 
 async def use_until_it_ends(app, steps):
@@ -62,9 +68,9 @@ async def use_until_it_ends(app, steps):
 
 
 @pytest.mark.parametrize("command", ["--duration 3", "watch"], ids=["dashboard", "watch"])
-async def test_no_input_raises_an_exception(cluster, command):
+async def test_no_input_raises_an_exception(cluster, command, step_count):
     """The options offer neither other endpoints, nor a hunt or an experiment."""
-    steps = steps_for(command)
+    steps = steps_for(command, step_count)
     while steps:
         settings = settings_of(command, cluster)
         session = SessionTask(settings, None)
@@ -77,8 +83,8 @@ async def test_no_input_raises_an_exception(cluster, command):
         assert session.crash is None
 
 
-async def test_no_input_raises_an_exception_in_a_replay(cluster):
+async def test_no_input_raises_an_exception_in_a_replay(cluster, step_count):
     events = RunStore(RESULTS).find("latest").path(EVENT_LOG_NAME)
-    steps = steps_for("replay")
+    steps = steps_for("replay", step_count)
     while steps:
         await use_until_it_ends(ReplayApp(RecordedEvents(events), UiOptions(RESULTS), wall_clock=simulated_now), steps)

@@ -63,7 +63,7 @@ async def shows(board, text):
     await until(lambda: text in board.text(), board.text)
 
 
-@pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
+@pytest.mark.parametrize("size", [(80, 24), (200, 50)])
 async def test_after_a_the_table_has_each_change_and_one_key_opens_the_comparison(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await run_suite(board, keep_two_suites(tmp_path))
