@@ -1,6 +1,6 @@
 """The headless front end: runs each command on a session, and prints its events and its result.
 
-What only `ab` or `hunt` needs is imported in their functions, so that the other commands start sooner."""
+What only one command needs is imported in its function, so that the other commands start sooner."""
 
 from __future__ import annotations
 
@@ -42,8 +42,6 @@ from confman_tui.session.line_printer import WarningsOnlyPrinter as WarningsOnly
 from confman_tui.session.opening import connect, open_cluster
 from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.session.running import changes
-from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
-from confman_tui.session.running.drill import run_drill as run_session_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.session import Session
@@ -262,6 +260,8 @@ def run_sweep(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
 def run_capacity(
     settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
 ) -> int:
+    from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
+
     wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
     return _run_measurement(settings, make_demo, lambda session: search_capacity(session, *wanted), printer, run_task)
 
@@ -269,6 +269,8 @@ def run_capacity(
 def run_drill(
     settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
 ) -> int:
+    from confman_tui.session.running.drill import run_drill as run_session_drill
+
     return _run_measurement(settings, make_demo, run_session_drill, printer, run_task)
 
 

@@ -63,12 +63,13 @@ def test_a_headless_run_imports_no_tui_library_and_leaves_locust_for_later():
     modules = modules_after("import confman_tui.cli, confman_tui.headless")
     assert "session.opening" in modules
     libraries = {"textual", "plotext", "locust", "gevent", "jinja2", "httpcore"}
-    of_other_commands = {"session.hunt.runner", "session.experiment.plan", "presentation.building.hunt_page"}
-    assert modules & (libraries | of_other_commands) == set()
+    of_other_commands = {"session.hunt.runner", "session.experiment.plan", "session.running.drill"}
+    of_child_processes = {"observer.service", "observer.node_reader"}
+    assert modules & (libraries | of_other_commands | of_child_processes) == set()
 
 
 def test_status_imports_nothing_about_load_elections_and_saved_runs():
-    modules = modules_after("import confman_tui.cli, confman_tui.headless_status")
+    modules = modules_after("import confman_tui.cli, confman_tui.headless_status, confman_tui.observer.service")
     assert "cluster.health.tracker" in modules
     ours = {"load", "results.model", "storage.runs", "wording", "session.events", "presentation.page"}
     ours |= {"elections.election", "elections.events", "faults.fault_log", "core.text.log_lines"}

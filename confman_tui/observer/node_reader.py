@@ -10,71 +10,20 @@ from contextlib import suppress
 from math import inf
 from pathlib import Path
 
-import msgspec
-
-from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, LogSource, NodeLogLine, PolledLeader
-from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, LogSource
 from confman_tui.core.child_process.error_pipe import pass_errors_to_program
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.node_log import LOG_FILE
-from confman_tui.core.secret import Secret, remember
-from confman_tui.elections.events import LoggedEvent, NewMessage
+from confman_tui.core.secret import remember
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
-from confman_tui.observer.logs.log_command import CommandTrouble
 from confman_tui.observer.logs.own_logs import OwnLogs
 from confman_tui.observer.node_meter import NodeMeter
 from confman_tui.observer.node_meter import allocated_bytes as allocated_bytes
+from confman_tui.observer.reader_messages import EventsRead, NodeReading, ReaderCommand, ReaderOptions, SourcesRead
 
 PERIOD_S = 1.0
 MAX_LOG_CHARS_PER_READING = 256 * 1024
-
-
-class ReaderOptions(msgspec.Struct, frozen=True):
-    folders: dict[str, bytes]
-    """Each demo or launched node's folder, by base URL."""
-    marks: tuple[str, ...]
-    secrets: tuple[Secret, ...]
-    clock_offset_s: float
-    """What turns `time.monotonic` into the program's clock."""
-    follows_output: bool = False
-    """Whether to follow the files that the processes write, as for the user's own nodes."""
-    is_restart: bool = False
-    """Whether an earlier reader has reported what the logs in ``folders`` hold."""
-
-
-class ReaderCommand(msgspec.Struct, frozen=True):
-    """What is known of the nodes now, each by its base URL."""
-
-    pids: dict[str, int]
-    request: int = 0
-    """If not 0, a reading is taken at once, and carries this number."""
-    names: dict[str, tuple[str, ...]] = {}
-    """The IDs and addresses by which the logs may call a node."""
-    leader: PolledLeader = PolledLeader()
-    responding: tuple[str, ...] = ()
-    log_commands: dict[str, tuple[Secret, ...]] = {}
-
-
-class EventsRead(msgspec.Struct, frozen=True, tag=True):
-    events: tuple[LoggedEvent, ...]
-    messages: tuple[NewMessage, ...] = ()
-
-
-class SourcesRead(msgspec.Struct, frozen=True, tag=True):
-    """Where the logs of the user's own nodes come from now, and what has just gone wrong with a command."""
-
-    sources: tuple[LogSource, ...]
-    troubles: tuple[CommandTrouble, ...] = ()
-
-
-class NodeReading(msgspec.Struct, frozen=True, tag=True):
-    at: float
-    usage: tuple[NodeUsage, ...]
-    lines: tuple[NodeLogLine, ...]
-    """The lines logged since the previous reading, in order of time."""
-    skipped_lines: int
-    request: int
 
 
 class _Reader:

@@ -1,4 +1,6 @@
-"""Runs the observer on the caller's event loop. That saves the start of a process where no load could be delayed."""
+"""Runs the observer on the caller's event loop. That saves the start of a process where no load could be delayed.
+
+The observer is imported only when it starts, since a command with load leaves that to the observer's process."""
 
 from __future__ import annotations
 
@@ -11,7 +13,7 @@ from typing import Any, cast
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import start_task
-from confman_tui.observer.service import ObserverService, report_crash
+from confman_tui.core.importing import collector_paused
 
 Serve = Callable[[asyncio.Queue[Any], Callable[..., None]], Coroutine[Any, Any, None]]
 """Takes a queue of messages, which ends with None, and a function that sends messages back."""
@@ -64,6 +66,9 @@ class TaskAsChild:
 
 async def observe(clock: Clock, inbox: asyncio.Queue[Any], send_back: Callable[..., None]) -> None:
     """Serve as the observer's process does, whose first message has the options."""
+    with collector_paused():
+        from confman_tui.observer.service import ObserverService
+
     options = await inbox.get()
     # A process would have inherited a descriptor of its own, which it closes.
     options = replace(options, write_times=os.dup(options.write_times))
@@ -79,4 +84,6 @@ async def _observe_and_report_crash(inbox: asyncio.Queue[Any], send_back: Callab
     try:
         await observe(now, inbox, send_back)
     except Exception as error:
+        from confman_tui.observer.service import report_crash
+
         send_back(report_crash(error))

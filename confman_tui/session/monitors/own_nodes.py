@@ -16,7 +16,7 @@ from confman_tui.core.secret import Secret
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.elections.text.of_logs import unread_logs_text
 from confman_tui.observer.logs.log_command import MAX_PARSED_LINES_PER_S, MAX_QUICK_FAILURES, CommandTrouble
-from confman_tui.observer.node_reader import SourcesRead
+from confman_tui.observer.reader_messages import SourcesRead
 from confman_tui.session.events import Level, LogSourcesChanged, NoticeGiven, Sink
 from confman_tui.session.monitors.reader_client import ReaderClient
 from confman_tui.settings import Settings

@@ -23,7 +23,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.secret import known_secrets
 from confman_tui.observer.client import MIN_RESTART_INTERVAL_S
-from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, ReaderOptions, SourcesRead
+from confman_tui.observer.reader_messages import EventsRead, NodeReading, ReaderCommand, ReaderOptions, SourcesRead
 from confman_tui.session.events import Level, NodesSampled, NoticeGiven, RaftEventsLogged, Sink, UnsavedLinesRead
 from confman_tui.session.monitors.report_gaps import ReportGaps
 

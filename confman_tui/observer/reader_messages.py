@@ -1,0 +1,58 @@
+"""The messages between the program and the process of `node_reader`."""
+
+from __future__ import annotations
+
+import msgspec
+
+from confman_tui.cluster.node_logs import LogSource, NodeLogLine, PolledLeader
+from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.core.secret import Secret
+from confman_tui.elections.events import LoggedEvent, NewMessage
+from confman_tui.observer.logs.log_command import CommandTrouble
+
+
+class ReaderOptions(msgspec.Struct, frozen=True):
+    folders: dict[str, bytes]
+    """Each demo or launched node's folder, by base URL."""
+    marks: tuple[str, ...]
+    secrets: tuple[Secret, ...]
+    clock_offset_s: float
+    """What turns `time.monotonic` into the program's clock."""
+    follows_output: bool = False
+    """Whether to follow the files that the processes write, as for the user's own nodes."""
+    is_restart: bool = False
+    """Whether an earlier reader has reported what the logs in ``folders`` hold."""
+
+
+class ReaderCommand(msgspec.Struct, frozen=True):
+    """What is known of the nodes now, each by its base URL."""
+
+    pids: dict[str, int]
+    request: int = 0
+    """If not 0, a reading is taken at once, and carries this number."""
+    names: dict[str, tuple[str, ...]] = {}
+    """The IDs and addresses by which the logs may call a node."""
+    leader: PolledLeader = PolledLeader()
+    responding: tuple[str, ...] = ()
+    log_commands: dict[str, tuple[Secret, ...]] = {}
+
+
+class EventsRead(msgspec.Struct, frozen=True, tag=True):
+    events: tuple[LoggedEvent, ...]
+    messages: tuple[NewMessage, ...] = ()
+
+
+class SourcesRead(msgspec.Struct, frozen=True, tag=True):
+    """Where the logs of the user's own nodes come from now, and what has just gone wrong with a command."""
+
+    sources: tuple[LogSource, ...]
+    troubles: tuple[CommandTrouble, ...] = ()
+
+
+class NodeReading(msgspec.Struct, frozen=True, tag=True):
+    at: float
+    usage: tuple[NodeUsage, ...]
+    lines: tuple[NodeLogLine, ...]
+    """The lines logged since the previous reading, in order of time."""
+    skipped_lines: int
+    request: int
