@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
-from confman_tui.cluster.downtime.gaps import Gap
 from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
-from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.elections.election import Election
+
+if TYPE_CHECKING:
+    from confman_tui.cluster.downtime.gaps import Gap
+    from confman_tui.cluster.downtime.write_stream import WriteStream
 
 
 def with_write_gap(election: Election, gap: Gap | None) -> Election:

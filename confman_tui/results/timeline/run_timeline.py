@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 from copy import copy
 from dataclasses import replace
 from itertools import takewhile
+from typing import TYPE_CHECKING
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.part_lists import fitted
@@ -24,7 +25,6 @@ from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
-from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import (
     ClusterRestarted,
     DowntimeDiagnosed,
@@ -48,6 +48,10 @@ from confman_tui.results.timeline.roles import MAX_RECORDS, Roles, Track
 from confman_tui.results.timeline.waits import Period, WaitLog
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.settings.faults.kinds import ALL_FAULTS
+
+if TYPE_CHECKING:
+    from confman_tui.results.seconds_bucket import SlicedSecond
+
 
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """A downtime that seems to have ended is dropped unless a `WindowClosed` event confirms it within this time."""

@@ -6,7 +6,7 @@ from bisect import bisect_left, insort
 from collections import deque
 from copy import copy
 from heapq import nlargest
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
 
@@ -14,8 +14,11 @@ from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted
 from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SLICES_PER_S, SecondSample
-from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.roles import MAX_RECORDS
+
+if TYPE_CHECKING:
+    from confman_tui.results.seconds_bucket import SlicedSecond
+
 
 Period = tuple[float, float]
 _MAX_SAMPLE_GAP_S = 0.5

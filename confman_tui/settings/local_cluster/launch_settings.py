@@ -7,7 +7,6 @@ from dataclasses import replace
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.faults.injection import LINK_COMMAND_KINDS
 from confman_tui.settings.faults.relay_advice import missing_relay_text
-from confman_tui.settings.local_cluster.launch_file import load_launch
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.systems.launch import LaunchKind
@@ -21,6 +20,8 @@ def resolve_launch(draft: SettingsDraft) -> None:
     """Load ``--launch``, and set the system and node count that it implies. Raises UsageError."""
     if draft.settings.launch is None:
         return
+    from confman_tui.settings.local_cluster.launch_file import load_launch  # slow to import
+
     spec = load_launch(draft.settings.launch, dict(draft.settings.launch_env))
     for name in ("nodes", "host"):
         if draft.given_as_flag(name):

@@ -6,7 +6,6 @@ import os
 import platform
 from collections.abc import Mapping
 from functools import cache
-from importlib import metadata
 from pathlib import Path
 from typing import Any
 
@@ -37,6 +36,8 @@ def cluster_document(cluster: Mapping[str, Any]) -> dict[str, Any]:
 
 @cache
 def software_versions() -> dict[str, str]:
+    from importlib import metadata  # slow to import
+
     found = {"confman-tui": __version__, "python": platform.python_version()}
     for name in _PACKAGES:
         try:
