@@ -7,11 +7,11 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.values import check_values
 from confman_tui.checks.watches import WatchTimes
 from confman_tui.cluster.downtime.write_stream import WriteStream
+from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.session.monitors.report_gaps import ReportGaps
-from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 NODE = "http://127.0.0.1:6100"
 

@@ -24,6 +24,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.secret import Secret, decode_secret
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import (
@@ -34,7 +35,6 @@ from confman_tui.observer.messages import (
     ToProgram,
 )
 from confman_tui.observer.reports import Outbox
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from tests.support.keys import ADMIN
 from tests.support.operations import put
 from tests.support.probe_turns import turns_of_the_probe

@@ -2,9 +2,9 @@
 
 import pytest
 
+from confman_tui.core.tiers import TIERS
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.volume import MAX_UNCONFIRMED_BYTES, UnconfirmedVolumeError, check, peak_volume
 
 

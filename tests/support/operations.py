@@ -1,10 +1,10 @@
 """Operations for tests."""
 
+from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.register import READER, WRITER
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import REGISTER_NAMESPACE
 
 
 def put(namespace, key, value, start, end, node="n", outcome=WriteOutcome.ACKNOWLEDGED, due=None):

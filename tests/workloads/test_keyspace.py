@@ -6,8 +6,8 @@ from collections import Counter
 import pytest
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.tiers import is_benchmark_namespace, is_of_tier, workload_namespaces
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.tiers import is_benchmark_namespace, is_of_tier, workload_namespaces
 from confman_tui.settings.workload import Distribution
 from confman_tui.settings.workload_file import parse_workload
 from confman_tui.systems import SYSTEMS

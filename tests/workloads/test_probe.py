@@ -8,8 +8,8 @@ import pytest
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import WriteAttempt
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.workloads.probe import WriteProbe
 from tests.support.simulation.loop import simulated_now
 from tests.support.three_servers import Trio

@@ -10,12 +10,12 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.register import RegisterPace, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
-from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.workloads.registers import parse_register_value, register_value
 from tests.support.keys import ADMIN
 from tests.support.lagging_servers import Lagging

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.core import errors
+from confman_tui.core.tiers import workload_namespaces
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.settings.tiers import workload_namespaces
 from tests.support.lying_servers import WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command

@@ -1,7 +1,7 @@
 """Makes simulated runs cheaper. Most of their CPU time goes into the seeded keys, polls and probe writes."""
 
 from confman_tui.cluster import polling_mode
-from confman_tui.settings.tiers import DEFAULT_TIER, TIERS, Tier
+from confman_tui.core.tiers import DEFAULT_TIER, TIERS, Tier
 from tests.support import lying_servers
 from tests.support.simulation.session import ENVIRONMENT
 

@@ -15,7 +15,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.settings.tiers import PROBE_NAMESPACE, owner_namespace
+from confman_tui.core.tiers import PROBE_NAMESPACE, owner_namespace
 from confman_tui.workloads.data import claims, removal
 from confman_tui.workloads.data import lease as lease_module
 from confman_tui.workloads.data.claims import expired_owners

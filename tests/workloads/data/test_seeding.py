@@ -10,7 +10,7 @@ import pytest
 
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.settings.tiers import PROBE_NAMESPACE, TIERS, Tier, namespaces_of
+from confman_tui.core.tiers import PROBE_NAMESPACE, TIERS, Tier, namespaces_of
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.keys import READER
