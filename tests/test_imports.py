@@ -80,7 +80,11 @@ def test_status_imports_nothing_about_load_elections_and_saved_runs():
     ("module", "needed", "unneeded"),
     [
         ("__main__", "core.signals", {"cli", "settings", "dataclasses", "click"}),
-        ("presentation.commands.compare", "results.model", {"httpx", "asyncio", "session", "load.run_model.plan"}),
+        (
+            "presentation.commands.compare",
+            "results.model",
+            {"httpx", "asyncio", "psutil", "session"},
+        ),
         ("observer.process", "core.child_process.inside", {"observer.service", "asyncio"}),
         ("observer.service", "httpx", {"settings", "results", "elections.election", "psutil"}),
         ("observer.node_reader", "psutil", {"settings", "httpx", "asyncio"}),

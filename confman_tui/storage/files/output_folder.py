@@ -17,7 +17,6 @@ from typing import IO, TextIO
 from confman_tui.core.errors import ResultsError as ResultsError
 from confman_tui.core.errors import SkippedFileError as SkippedFileError
 from confman_tui.core.forced_exit import partial_file
-from confman_tui.core.machine.processes import exists
 from confman_tui.core.secret import hide_in_output
 
 _SCRATCH_PREFIX = ".confman-tui-"
@@ -77,6 +76,8 @@ def _remove_leftovers(directory: Path) -> None:
 
 
 def _process_is_gone(pid: str) -> bool:
+    from confman_tui.core.machine.processes import exists  # imports psutil, which is slow
+
     return pid.isascii() and pid.isdecimal() and len(pid) < 10 and not exists(int(pid))
 
 

@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.machine.processes import identity_of, started_at
 from confman_tui.results.manifest import Machine
 from confman_tui.storage.files.environment import machine, software_versions
 
@@ -37,6 +36,8 @@ class RunEnvironment:
 
 
 def collect_environment() -> RunEnvironment:
+    from confman_tui.core.machine.processes import identity_of, started_at  # imports psutil, which is slow
+
     commit, branch = commit_of(Path())
     return RunEnvironment(
         versions=without_python_and_platform(software_versions()),

@@ -14,7 +14,6 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.errors import EXIT_OK, UsageError
-from confman_tui.core.machine.processes import identity_of, started_at
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
@@ -372,6 +371,8 @@ def remove_runs(runs: Sequence[StoredRun]) -> tuple[str, ...]:
 def is_in_progress(run: Manifest) -> bool:
     if run.complete or run.writer_pid is None:
         return False
+    from confman_tui.core.machine.processes import identity_of, started_at  # imports psutil, which is slow
+
     try:
         started = started_at(run.writer_pid)
     except ProcessLookupError:
