@@ -52,7 +52,7 @@ def test_before_a_front_end_stands_and_after_it_has_ended(where, tmp_path):
     for number in EXIT_SIGNALS if where == "before" else [signal.SIGTERM]:
         mark.unlink(missing_ok=True)
         program = subprocess.Popen(
-            [*PROGRAM, "--version"], env=variables, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+            [*PROGRAM, "--help"], env=variables, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
         )
         try:
             wait_for(mark.exists, f"it is there, {where}")
