@@ -1,6 +1,7 @@
 """The benchmarks reach into the program, and are run rarely: each must still come to its figures, whatever they are."""
 
 import math
+import shutil
 import subprocess
 import sys
 from argparse import Namespace
@@ -41,6 +42,15 @@ def test_a_benchmark_comes_to_its_metrics(command):
     done = subprocess.run(arguments, cwd=ROOT, capture_output=True, text=True, check=False)
     assert "Traceback" not in done.stderr, done.stderr
     assert SHORTEST[command] in done.stdout, done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("valgrind"), reason="valgrind is not on the PATH")
+def test_the_start_of_this_version_takes_as_many_instructions_as_its_own():
+    arguments = [sys.executable, "-m", "tests.benchmarks.start_up", sys.executable, "--only", "version"]
+    done = subprocess.run(arguments, cwd=ROOT, capture_output=True, text=True, check=False)
+    assert done.stdout.startswith(("version: ratio 1.00", "version: ratio 0.99")), done.stdout + done.stderr
+    assert done.returncode == paired.EXIT_MISSED
 
 
 def measured(true_ratio, random, *, pairs=None, **bound):
