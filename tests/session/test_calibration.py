@@ -16,7 +16,7 @@ from tests.support.simulation import engine
 from tests.support.simulation.session import open_session, run_command
 from tests.support.timed_cluster import TimedCluster, all_fail, all_hang, constant, every, figures_in, one_hangs, queue
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys"), pytest.mark.heavy]
 SERVERS = ("constant", "long tail", "queue", "hang", "outage", "fast errors")
 NETWORK_US = 10_000
 """The simulated network's share of a latency, with a new connection and a redirect."""
@@ -56,7 +56,7 @@ def random_server(kind, chance, *, rate, warmup_s, duration_s):
 
 @pytest.mark.parametrize(
     "seed",
-    [0, pytest.param(1, marks=pytest.mark.heavy), *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))],
+    [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))],
 )
 @pytest.mark.parametrize("loop", ["open", "closed"])
 @pytest.mark.parametrize("server", SERVERS)

@@ -8,17 +8,19 @@ import pytest
 
 from confman_tui.checks.claim import ClaimGone, ClaimLost, TierTaken
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK
+from confman_tui.core.tiers import PROBE_NAMESPACE, marks_namespace, owner_namespace
 from confman_tui.session.events import ScenarioStarted
-from confman_tui.settings.tiers import PROBE_NAMESPACE, marks_namespace, owner_namespace
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner
 from tests.support.lying_servers import Whole
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.session import run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 WRITE = "--scenario write-1u --duration 8 --check-reads off"
+SHORT_WAIT = "--wait 6"
+"""For how long lost keys are read again."""
 OWNERS = owner_namespace("small")
 LONG_AGO = "2020-01-01T00:00:00+00:00"
 
@@ -82,12 +84,12 @@ def stored_namespaces(cluster):
     return {namespace for namespace, _ in cluster.nodes[0].entries} | set(cluster.namespaces)
 
 
-@pytest.mark.parametrize("line", [WRITE, f"{WRITE} --verify off", "--scenario read-1u --duration 8"])
+@pytest.mark.parametrize("line", [WRITE, f"{WRITE} --verify off", "--scenario read-1u --duration 8 --rate 10"])
 async def test_a_restore_is_a_loss_and_both_causes_are_named(cluster, line):
     async def disturb():
         restore(cluster)
 
-    ended = await run_during(line, cluster, disturb)
+    ended = await run_during(f"{line} {SHORT_WAIT}", cluster, disturb)
     assert (ended.exit_code, claim_of(ended)) == (EXIT_DATA_LOSS, ClaimLost.kind)
     said = " ".join(ended.stdout.split())
     assert "restore from a snapshot" in said
@@ -98,7 +100,7 @@ async def test_a_lost_claim_in_the_first_of_two_runs_fails_the_command(cluster):
     async def disturb():
         restore(cluster)
 
-    ended = await run_during(f"{WRITE} --verify off --repeat 2", cluster, disturb)
+    ended = await run_during(f"{WRITE} --verify off --repeat 2 {SHORT_WAIT}", cluster, disturb)
     assert ended.exit_code == EXIT_DATA_LOSS
     assert ended.stdout.startswith("failed (claim lost")
 
@@ -109,7 +111,7 @@ async def test_a_claim_that_comes_back_with_a_restore_excuses_nothing(cluster, s
         restore(cluster)
         put_claim(cluster, "owner-other", far_owner(since=since) if since else far_owner())
 
-    ended = await run_during(WRITE, cluster, disturb)
+    ended = await run_during(f"{WRITE} {SHORT_WAIT}", cluster, disturb)
     assert (ended.exit_code, claim_of(ended)) == (EXIT_DATA_LOSS, ClaimLost.kind)
 
 
@@ -156,7 +158,7 @@ async def test_a_claim_that_one_read_misses_is_not_lost(cluster):
     assert all(finding.check != "claim" for finding in ended.result.findings)
 
 
-@pytest.mark.parametrize("line", [WRITE, "--scenario read-1u --duration 8"])
+@pytest.mark.parametrize("line", [WRITE, "--scenario read-1u --duration 8 --rate 10"])
 async def test_a_claim_that_reads_miss_until_after_the_run_is_not_lost(cluster, line):
     async def disturb():
         (place,) = [place for place in cluster.nodes[0].entries if place[0] == OWNERS]

@@ -22,7 +22,7 @@ from confman_tui.storage.runs.run_store import RunStore
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 
 async def test_an_elections_record_is_in_the_json_and_in_the_saved_run():

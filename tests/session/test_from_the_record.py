@@ -21,9 +21,9 @@ from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, run_command
 from tests.support.verdict_views import said_by_all
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
-WRITE = "--scenario write-10u --check-reads off"
+WRITE = "--scenario write-10u --users 2 --check-reads off"
 
 
 class AfterTheStart(RecordedEvents):

@@ -6,7 +6,7 @@ from confman_tui.observer.scraper import _NodeScraper
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, request_scenarios
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys"), pytest.mark.heavy]
 
 
 @pytest.mark.parametrize("duration", [1.0, 1.1, 1.2, 1.3, 1.4, 1.5, 1.6])

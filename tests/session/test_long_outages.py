@@ -16,7 +16,7 @@ from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 from tests.support.verdict_views import said_by_all
 
-simulated = pytest.mark.usefixtures("simulation")
+simulated = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 A, B, C = NODES
 OWN = SimpleNamespace(urls=NODES)
@@ -60,7 +60,7 @@ def words_of(result):
 async def test_a_watch_excuses_only_a_usual_election(incident, said):
     async with SimulatedCluster() as cluster:
         cluster.later(3.0, lambda: incident(cluster))
-        ended = await run_command("watch --json --for 20s", OWN)
+        ended = await run_command("watch --json --for 20s --poll 250ms --poll-alert 50ms", OWN)
     summary = json.loads(ended.stdout.splitlines()[-1])
     assert (ended.exit_code, summary["verdict"]) == (0, "marked" if said else "passed")
     assert [said in reason for reason in summary["reasons"]] == ([True] if said else []), summary["reasons"]
@@ -121,10 +121,11 @@ async def test_all_views_of_the_saved_run_have_the_warning():
 @pytest.mark.heavy
 @simulated
 async def test_a_read_only_run_warns_of_a_long_time_without_a_leader():
+    read_only = "--read-only --namespace bench-small-000"
     async with SimulatedCluster() as cluster:
         await run_command("--scenario read-1u --duration 1 --no-cleanup", OWN)
         cluster.later(4.0, lambda: cluster.lose_leader(12.0))
-        ended = await run_command("--scenario read-1u --duration 20 --read-only --namespace bench-small-000", OWN)
+        ended = await run_command(f"--scenario read-1u --duration 20 --rate 5 {read_only}", OWN)
     assert "no leader" in words_of(ended.session.result)
 
 

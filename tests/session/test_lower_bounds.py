@@ -12,7 +12,7 @@ from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.session import run_command
 from tests.support.timed_cluster import TimedCluster, all_fail, constant, every, one_hangs
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 
 def limits(*expressions):
@@ -129,7 +129,7 @@ async def run_without_polls(monkeypatch, line, *, for_s, elections):
         (60, 0, "elections.count==0", 11),
     ],
 )
-@pytest.mark.parametrize("command", ["--scenario read-1u --duration 8", "watch --headless --for 8s"])
+@pytest.mark.parametrize("command", ["--scenario read-1u --duration 8 --rate 10", "watch --headless --for 8s"])
 async def test_a_time_without_polls_matters_if_it_can_hide_too_many_elections(
     monkeypatch, command, for_s, elections, expression, exit_code
 ):

@@ -11,7 +11,7 @@ from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.fake_vault import FakeVault
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "slow_polls")
 MOVED = "https://10.0.0.9:8201"
 HOME = "https://10.0.0.2:8201"
 WATCH = "watch --system vault"

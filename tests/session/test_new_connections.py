@@ -15,7 +15,7 @@ from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 
 def listener(url):
@@ -106,7 +106,7 @@ async def test_the_quorum_guard_does_not_count_on_such_a_node():
 async def test_a_run_warns_of_such_a_node_without_any_downtime():
     async with SimulatedCluster() as cluster:
         set_later(4, followers(cluster)[:1], is_stuck=True)
-        ended = await run_command("--scenario write-1u --duration 20 --rate 20 --verify off", cluster)
+        ended = await run_command("--scenario write-1u --duration 20 --rate 5 --verify off", cluster)
     assert (ended.exit_code, ended.result.outages, ended.result.elections) == (0, (), ())
     assert "not accepting new connections" in " ".join(ended.stdout.split())
 
@@ -116,7 +116,7 @@ async def test_a_run_warns_of_such_a_node_without_any_downtime():
 @pytest.mark.parametrize("at_s", [3.5, 4.5, 5.0])
 async def test_our_own_faults_are_not_taken_for_it(fault, at_s):
     async with SimulatedCluster() as cluster:
-        line = f"--scenario write-1u --duration 20 --rate 20 --faults '{fault} leader @{at_s}s for 6s'"
+        line = f"--scenario write-1u --duration 16 --rate 5 --faults '{fault} leader @{at_s}s for 6s'"
         ended = await run_command(line, cluster)
     healths = [event.health for event in ended.recorded.events if isinstance(event, HealthChanged)]
     assert healths

@@ -11,7 +11,7 @@ from confman_tui.tui.state.ui_state import UiState
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 KILL = "--scenario write-1u --duration 3 --wait 2 --faults 'kill node:1 @1s for 1s'"
 

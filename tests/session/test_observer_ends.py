@@ -11,7 +11,7 @@ from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.connection import SimulatedConnection
 from tests.support.simulation.session import run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 
 @pytest.fixture

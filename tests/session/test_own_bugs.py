@@ -19,7 +19,7 @@ from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command, settings_of, simulated_session
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 FAILS_AFTER_S = 4.0
 
@@ -64,32 +64,47 @@ class Planter:
 @pytest.mark.parametrize(
     ("line", "known_task"),
     [
-        pytest.param(
-            "--scenario write-1u --duration 4 --faults 'pause leader @1s for 2s' --as-trial",
-            "ProgressMonitor._follow",
-            marks=pytest.mark.slow,
-        ),
-        ("drill --rounds 1", "RegisterWorkload._read_loop"),
+        ("drill --rounds 1 --users 3", "RegisterWorkload._read_loop"),
         ("watch --for 6s", "UnlistedMembers.check_forever"),
         ("status", "Monitor._drain_forever"),
     ],
 )
 async def test_an_exception_in_each_task_in_turn(line, known_task):
-    loop = asyncio.get_running_loop()
     async with SimulatedCluster() as cluster:
-        loop.set_task_factory(discovery := Planter())
-        assert (await run_command(line, cluster)).exit_code == 0
-        assert known_task in discovery.found
-        for name in sorted(discovery.found):
-            cluster.begin_anew(None)
-            for folder in ("results", "state_home"):
-                shutil.rmtree(folder, ignore_errors=True)
-            loop.set_task_factory(planter := Planter(name))
-            ended = await run_command(line, cluster)
-            assert planter.has_raised, name
-            assert ended.exit_code == EXIT_CRASH, name
-            assert "PlantedError" in saved_traceback(), name
-            assert await is_no_node_paused(cluster), name
+        tasks = await tasks_of(line, cluster)
+        assert known_task in tasks
+        for name in sorted(tasks):
+            await assert_ends_in_order(line, cluster, name)
+
+
+@pytest.mark.heavy
+async def test_an_exception_in_each_task_that_a_trial_has_beyond_a_plain_run():
+    plain = "--scenario write-1u --duration 4"
+    trial = f"{plain} --faults 'pause leader @1s for 2s' --as-trial"
+    async with SimulatedCluster() as cluster:
+        tasks = await tasks_of(trial, cluster) - await tasks_of(plain, cluster)
+        assert "ProgressMonitor._follow" in tasks
+        for name in sorted(tasks):
+            await assert_ends_in_order(trial, cluster, name)
+
+
+async def tasks_of(line, cluster):
+    cluster.begin_anew(None)
+    asyncio.get_running_loop().set_task_factory(discovery := Planter())
+    assert (await run_command(line, cluster)).exit_code == 0
+    return discovery.found
+
+
+async def assert_ends_in_order(line, cluster, failing_task):
+    cluster.begin_anew(None)
+    for folder in ("results", "state_home"):
+        shutil.rmtree(folder, ignore_errors=True)
+    asyncio.get_running_loop().set_task_factory(planter := Planter(failing_task))
+    ended = await run_command(line, cluster)
+    assert planter.has_raised, failing_task
+    assert ended.exit_code == EXIT_CRASH, failing_task
+    assert "PlantedError" in saved_traceback(), failing_task
+    assert await is_no_node_paused(cluster), failing_task
 
 
 async def is_no_node_paused(cluster):

@@ -20,7 +20,7 @@ from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "slow_polls"), pytest.mark.heavy]
 
 
 class SlowReads(Whole):

@@ -14,7 +14,7 @@ from confman_tui.settings.options.run_parameters import NextRuns
 from tests.support.lying_servers import Whole
 from tests.support.simulation.session import open_session
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 
 async def test_the_rate_changes_while_it_runs_and_all_of_them_say_so(tmp_path):

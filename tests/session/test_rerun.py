@@ -12,11 +12,12 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.session.events import Phase, PhaseChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import RunStore
-from tests.support.lying_servers import SEEDED, Whole
+from tests.support.lying_servers import Whole
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 WRITE = ("write-10u",)
 
 
@@ -26,7 +27,7 @@ async def test_a_change_is_shown_only_if_compare_accepts_the_runs(flags, is_fres
         first, second = await request_scenarios(*opened, WRITE, WRITE)
     store = RunStore(Path("results"))
     comparison = compare_runs([store.find(first.run_id)], [store.find(second.run_id)], anyway=True)
-    assert (second.entries_before == SEEDED) == is_fresh
+    assert (second.entries_before == FEW_KEYS) == is_fresh
     assert (not comparison.not_comparable) == is_fresh
     assert second.comparison.comparable == is_fresh
     of_a_release = replace(second, comparison=replace(second.comparison, comparable=None))
@@ -39,7 +40,7 @@ async def test_only_a_writing_scenario_of_its_own_key_resets_the_data(queued):
         results = await request_scenarios(
             *opened, ("write-1u", "write-10u"), ("read-1u",), ("mixed-10u",), queued=queued
         )
-    assert [result.entries_before == SEEDED for result in results] == [True, False, False, True]
+    assert [result.entries_before == FEW_KEYS for result in results] == [True, False, False, True]
 
 
 async def test_nothing_is_reset_if_nothing_was_written():
@@ -55,7 +56,7 @@ async def test_the_first_run_does_not_start_with_what_an_earlier_session_left_in
             node.entries["theirs", "key-1"] = "kept"
         async with open_session("--duration 1", cluster, interactive=True) as opened:
             (result,) = await request_scenarios(*opened, WRITE)
-    assert result.entries_before == SEEDED
+    assert result.entries_before == FEW_KEYS
     assert cluster.nodes[0].entries["theirs", "key-1"] == "kept"
 
 
@@ -72,5 +73,5 @@ async def test_the_reset_does_not_hide_a_seeded_key_that_a_fault_between_the_run
         for place in session.cluster.dataset.keys[:lost]:
             cluster.servers.lose(*place, 0, 1, 2)
         (result,) = await request_scenarios(*opened, WRITE)
-    assert result.entries_before == SEEDED - lost
+    assert result.entries_before == FEW_KEYS - lost
     assert result.verification.lost_seeded == lost

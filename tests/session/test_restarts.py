@@ -10,25 +10,25 @@ import pytest
 from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK
+from confman_tui.core.tiers import owner_namespace
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.results.timeline.between_runs import RestartBetweenRuns
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import ClusterRestarted, Level, NoticeGiven, ScenarioStarted
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.after_restart import follow_restarts
-from confman_tui.settings.tiers import owner_namespace
 from confman_tui.tui.state.event_log import Topic
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.state.updates import apply
 from confman_tui.tui.time_series.store import History
 from confman_tui.workloads.data.claims import TierOwner
-from tests.support.lying_servers import SEEDED
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.restartable import RestartableCluster
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 OWNERS = owner_namespace("small")
 
@@ -68,7 +68,7 @@ class Dashboard:
 
 @asynccontextmanager
 async def open_dashboard(cluster, flags=""):
-    async with open_session(f"--duration 2 --check-reads off {flags}", cluster, interactive=True) as (session, events):
+    async with open_session(f"--duration 1 --check-reads off {flags}", cluster, interactive=True) as (session, events):
         dashboard = Dashboard(session, events)
         following = asyncio.create_task(follow_restarts(session, dashboard.activities))
         try:
@@ -112,7 +112,7 @@ async def test_an_emptied_cluster_is_claimed_and_seeded_again(cluster):
         await cluster.restart(cluster.wipe)
         await dashboard.idle(after_s=15)
         assert "the cluster was emptied" in dashboard.recorded.texts()
-        assert len(cluster.keys_of_tier()) == SEEDED
+        assert len(cluster.keys_of_tier()) == FEW_KEYS
         assert any(namespace == OWNERS and not key.endswith("renewed") for namespace, key in cluster.nodes[0].entries)
         await dashboard.run("read-1u")
     assert (dashboard.session.result.verdict.state, dashboard.warnings) == (State.PASSED, [])
@@ -152,9 +152,9 @@ def empty_one_node(cluster):
     "damage", [lose_a_seeded_key, lose_the_last_write, lose_the_claim, keep_one_key, keep_the_claim, empty_one_node]
 )
 async def test_keys_that_are_missing_after_a_restart_are_lost(cluster, damage):
-    async with open_dashboard(cluster) as dashboard:
+    async with open_dashboard(cluster, "--wait 8") as dashboard:
         await cluster.restart(lambda: damage(cluster))
-        await dashboard.idle(after_s=15)
+        await dashboard.idle(after_s=10)
         assert dashboard.session.result.verdict.exit_code == EXIT_DATA_LOSS
         await dashboard.run("read-1u")
     state = UiState(rows={})
@@ -169,7 +169,7 @@ async def test_keys_that_are_missing_after_a_restart_are_lost(cluster, damage):
 @pytest.mark.parametrize("pressed_s", [2.0, 6.35, 6.8])
 @pytest.mark.parametrize("is_emptied", [False, True])
 async def test_a_run_that_is_started_while_the_nodes_return_waits_for_the_read_back(cluster, pressed_s, is_emptied):
-    async with open_dashboard(cluster) as dashboard:
+    async with open_dashboard(cluster, "--poll 250ms --poll-alert 50ms --users 2 --wait 10") as dashboard:
         restart = asyncio.create_task(
             cluster.restart(cluster.wipe if is_emptied else lambda: lose_a_seeded_key(cluster))
         )
@@ -304,7 +304,7 @@ async def test_another_leader_of_the_same_term_after_a_restart_is_no_second_lead
 
 @pytest.mark.parametrize("scenario", ["write-1u", "read-1u"])
 async def test_a_cluster_that_is_emptied_during_a_run_has_lost_its_keys(cluster, scenario):
-    line = f"--scenario {scenario} --duration 14 --check-reads off"
+    line = f"--scenario {scenario} --duration 14 --rate 10 --wait 8 --check-reads off"
     ended = await run_during(line, cluster, lambda: cluster.restart(cluster.wipe))
     assert ended.exit_code == EXIT_DATA_LOSS
     assert "the read was stale" not in ended.stderr

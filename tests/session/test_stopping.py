@@ -25,7 +25,7 @@ from tests.support.simulation.session import settings_of, simulated_session
 from tests.support.stalling_cluster import Stalling, Stalls, all_but_health, entries, everything, listing, removal
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 HOUR_S = 3600.0
 SOON_S = STALL_TIMEOUT_S + 5.0

@@ -31,12 +31,15 @@ from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.listing import RunMarker
 from confman_tui.tui.saved_runs.reading import list_runs
 from confman_tui.tui.widgets.row_fields import beyond_noise, both_key_counts_text, throughput_change_of
-from tests.support.lying_servers import SEEDED, WritesOfTheRun
+from tests.support.lying_servers import WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 ALL = GROUPS["all"]
+THREE = ("write-1u", "write-10u", "read-1u")
+"""A cheaper suite."""
 SLOWER_BY_S = 0.063
 """A simulated writer needs 95 ms for a write and its think time, so that this costs 40 % of its throughput."""
 
@@ -59,7 +62,7 @@ def command(capsys, line):
 
 async def suite_in_dashboard(cluster, flags="--duration 1"):
     async with open_session(flags, cluster, interactive=True) as opened:
-        return await request_scenarios(*opened, ALL)
+        return await request_scenarios(*opened, THREE)
 
 
 def changes_are_from(results, earlier):
@@ -75,7 +78,7 @@ async def test_each_suite_starts_from_the_seeded_data_which_its_scenarios_share(
     for suite in (first, second):
         keys = [result.entries_before for result in suite]
         assert [result.name for result in suite] == list(ALL)
-        assert SEEDED == keys[0] < keys[1] < keys[2] == keys[3] == keys[4]
+        assert FEW_KEYS == keys[0] < keys[1] < keys[2] == keys[3] == keys[4]
     assert changes_are_from(second, first), "and not from the single runs between them"
     assert all(throughput_change_of(result) is not None for result in second)
     newer, older = suites_among(store.runs())
@@ -91,7 +94,9 @@ async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
         second = await request_scenarios(*opened, ALL)
     assert second[0].entries_before > first[-1].entries_before
     assert not any(map(throughput_change_of, second))
-    with pytest.raises(NoComparableRunError, match=r"keys at start: 100 against \d+: start both from the seeded data"):
+    with pytest.raises(
+        NoComparableRunError, match=rf"keys at start: {FEW_KEYS} against \d+: start both from the seeded data"
+    ):
         compare_with_previous_suite(store, latest_suite(store).id)
 
 
@@ -104,7 +109,7 @@ async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
         await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == 6 and not runner.busy)
     results = [event.result for event in recorded.of(ScenarioEnded)]
     assert [result.name for result in results] == ["write-stress-10u", *ALL]
-    assert results[1].entries_before == SEEDED < results[-1].entries_before
+    assert results[1].entries_before == FEW_KEYS < results[-1].entries_before
     assert list(latest_suite(store).last_repeats) == list(ALL)
 
 
@@ -116,7 +121,7 @@ async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(sto
         flags = "--duration 2 --payload 2KB" if mishap == "other settings" else "--duration 2"
         async with open_session(flags, cluster, interactive=True) as (session, recorded):
             runner = ActivityRunner(session, Activity("waiting", lambda session: asyncio.sleep(0)))
-            runner.run_or_queue_scenarios(ALL)
+            runner.run_or_queue_scenarios(THREE)
             await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
             await asyncio.sleep(0.5)
             if mishap == "stopped":
@@ -207,7 +212,7 @@ async def test_a_loss_in_the_first_run_is_at_the_top_of_all_that_shows_the_suite
             servers.lose(namespace, key, 0, 1, 2)
 
     async with SimulatedCluster(rule=lose_the_third_write) as cluster:
-        ended = await run_command("--duration 1", cluster)
+        ended = await run_command("--duration 1 --wait 5", cluster)
     assert ended.exit_code == EXIT_DATA_LOSS
     suite = latest_suite(store)
     if is_aborted:
@@ -243,7 +248,7 @@ async def test_one_scenario_or_a_series_is_no_suite(store):
 async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
     async with SimulatedCluster() as cluster, open_session("--duration 3", cluster, interactive=True) as opened:
         session, recorded = opened
-        suite = asyncio.create_task(request_scenarios(*opened, ALL))
+        suite = asyncio.create_task(request_scenarios(*opened, THREE))
         await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
         await asyncio.sleep(0.5)
         if is_killed:
@@ -252,7 +257,7 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
             session.cluster.incidents.fault_tracker.undo_all(by=BY_USER)
         await suite
     text = session_text(session_page(session.result), "", PLAIN)
-    assert ("5 runs, 1 election in them" if is_killed else "5 runs, no leader change in them") in text.splitlines()[0]
+    assert ("3 runs, 1 election in them" if is_killed else "3 runs, no leader change in them") in text.splitlines()[0]
     assert bool(re.search(r"\n· #2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
 
 

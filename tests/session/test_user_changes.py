@@ -21,7 +21,7 @@ from tests.support.load_runs import plan
 from tests.support.lying_servers import Whole
 from tests.support.simulation.session import open_session
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 
 async def run_with_changes(session, recorded, *factors, change=change_users):

@@ -20,7 +20,7 @@ from tests.support.session_events import RecordedEvents
 from tests.support.simulation.session import settings_of, simulated_session
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "slow_polls")
 
 
 class Unhurried(Whole):

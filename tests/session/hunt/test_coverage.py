@@ -4,7 +4,6 @@ import pytest
 from msgspec.structs import replace
 
 from confman_tui.results.hunt.result import HuntResult
-from confman_tui.session.hunt import plan
 from confman_tui.wording.finding_text import finding_text
 from confman_tui.wording.of_hunts import tried_text, unsynced_text
 from tests.support.hunts import found_and_shrunk, simulated_runner
@@ -12,10 +11,7 @@ from tests.support.simulation.cluster import SimulatedCluster
 
 
 @pytest.fixture
-def hunt_where_requests_fail(simulation, monkeypatch):
-    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nlist_size = 2\n'
-    monkeypatch.setattr(plan, "_WORKLOAD_FIELDS", fields)
-
+def hunt_where_requests_fail(simulation, light_trials, short_patterns):
     async def hunt(fails, flags=""):
         async with SimulatedCluster() as cluster:
             sound_answer = cluster.servers._answer

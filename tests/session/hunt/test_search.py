@@ -17,17 +17,16 @@ from confman_tui.wording.finding_text import finding_text
 from tests.support.hunts import simulated_runner
 from tests.support.simulation.cluster import SimulatedCluster
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "light_trials"), pytest.mark.heavy]
 SHORT = "--pattern isolated-leader --pattern power-cuts"
+shortened = pytest.mark.usefixtures("short_patterns")
 
 
-@pytest.fixture(autouse=True)
-def light_load(monkeypatch):
-    """Fewer simulated requests take less real time."""
-    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nlist_size = 2\n'
-    rates = {"register-reads": "0.5", "register-writes": "0.5", "poll": "500ms", "poll-alert": "500ms"}
-    monkeypatch.setattr(plan, "_WORKLOAD_FIELDS", fields)
-    monkeypatch.setattr(plan, "_OF_EVERY_TRIAL", plan._OF_EVERY_TRIAL | rates)
+@pytest.fixture
+def impatient(monkeypatch):
+    """The flag with which a trial looks for a lost write for less than a minute."""
+    monkeypatch.setattr(plan, "MIN_RECOVERY_S", 0.0)
+    return "--wait 8s"
 
 
 class Forgetful(SimulatedCluster):
@@ -60,13 +59,14 @@ async def test_a_slow_store_passes_too():
     assert (len(result.counted_trials), result.verdict.reasons) == (3, ())
 
 
-async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
+@shortened
+async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause(impatient):
     async with Forgetful() as cluster:
-        result = await simulated_runner(f"{SHORT} --pattern crash-in-election", cluster).run()
+        result = await simulated_runner(f"{SHORT} --pattern crash-in-election {impatient}", cluster).run()
     hunt = result.hunt
     assert [trial.pattern for trial in hunt.search_trials] == ["isolated-leader", "power-cuts"]
     assert (result.kind, result.verdict.exit_code) == (ViolationKind.LOST, 5)
-    assert hunt.smallest.faults.startswith("kill all after 100 writes for 100ms; end")
+    assert hunt.smallest.faults.startswith("kill all after 10 writes for 100ms; end")
     assert (hunt.smallest.operations, hunt.shrinking_end) == (("put",), ShrinkingEnd.COMPLETE)
     store = RunStore(Path("results"))
     assert store.find("latest").manifest.metrics.lost == store.find(result.shown_trial.run_id).manifest.metrics.lost
@@ -75,19 +75,21 @@ async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
     assert hunt.smallest.faults in document["reproduce"]
 
 
-async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_violations_exit_code():
+@shortened
+async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_violations_exit_code(impatient):
     def interrupt_second_trial(event):
         if len(runner.result.hunt.trials) == 1 and isinstance(event, SampleRecorded):
             runner.stop(interrupted=True)
 
     async with Forgetful() as cluster:
-        runner = simulated_runner("--pattern power-cuts", cluster)
+        runner = simulated_runner(f"--pattern power-cuts {impatient}", cluster)
         runner.event_sink = interrupt_second_trial
         result = await runner.run()
     assert (result.verdict.exit_code, result.hunt.shrinking_end) == (5, ShrinkingEnd.STOPPED)
     assert (result.hunt.smallest, len(result.main.runs)) == (result.hunt.trials[0].setup, 1)
 
 
+@shortened
 async def test_an_interruption_of_the_search_is_no_pass():
     def interrupt_second_trial(progress):
         if progress.trial.number == 2:
@@ -99,6 +101,7 @@ async def test_an_interruption_of_the_search_is_no_pass():
     assert (result.verdict.exit_code, result.patterns_without_trial) == (130, ["power-cuts"])
 
 
+@shortened
 async def test_a_node_that_does_not_come_back_is_a_violation_only_after_a_minute():
     async with SimulatedCluster() as cluster:
         cluster.comes_back = False
@@ -107,6 +110,7 @@ async def test_a_node_that_does_not_come_back_is_a_violation_only_after_a_minute
     assert result.hunt.trials[0].seconds > 60
 
 
+@shortened
 async def test_a_crash_is_a_violation_on_the_demo_cluster():
     class Crashing(SimulatedCluster):
         def apply(self, kind, node):
@@ -121,6 +125,7 @@ async def test_a_crash_is_a_violation_on_the_demo_cluster():
     assert [violation.kind for violation in result.hunt.trials[0].violations] == [ViolationKind.CRASH]
 
 
+@shortened
 async def test_trials_whose_faults_are_refused_do_not_count_and_the_hunt_is_inconclusive():
     async with SimulatedCluster() as cluster:
         cluster.refuses = "the relay sees no traffic"
@@ -129,6 +134,7 @@ async def test_trials_whose_faults_are_refused_do_not_count_and_the_hunt_is_inco
     assert (result.verdict.exit_code, result.verdict.main_reason) == (11, "no trial counted")
 
 
+@shortened
 async def test_a_time_limit_leaves_patterns_untried_with_a_warning():
     async with SimulatedCluster() as cluster:
         result = await simulated_runner("--for 1s", cluster).run()
@@ -155,6 +161,7 @@ async def test_a_cluster_that_does_not_start_is_an_error_and_leaves_no_run():
     assert RunStore(Path("results")).runs() == ()
 
 
+@shortened
 async def test_a_stopped_hunt_names_its_untried_patterns_together():
     def stop_second_trial(event):
         if len(runner.result.hunt.trials) == 1 and isinstance(event, SampleRecorded):
@@ -180,10 +187,12 @@ class WithTwoBugs(Forgetful):
             self.later(0.7, lambda: self.crash(node, "log entry out of range"))
 
 
-@pytest.mark.slow
-async def test_keep_going_reports_each_kind_once_and_shrinks_the_worst_first():
+@shortened
+async def test_keep_going_reports_each_kind_once_and_shrinks_the_worst_first(impatient):
     async with WithTwoBugs() as cluster:
-        result = await simulated_runner(f"{SHORT},paused-leader --keep-going --shrink-for 10m", cluster).run()
+        result = await simulated_runner(
+            f"{SHORT},paused-leader --keep-going --shrink-for 10m {impatient}", cluster
+        ).run()
     seen = {seen.kind: seen for seen in result.all_seen}
     assert (result.kind, result.verdict.exit_code, result.hunt.finding_trial.number) == (ViolationKind.LOST, 5, 3)
     assert seen[ViolationKind.CRASH].patterns == ["isolated-leader", "paused-leader"]
@@ -193,12 +202,14 @@ async def test_keep_going_reports_each_kind_once_and_shrinks_the_worst_first():
     assert HuntResult(RunStore(Path("results")).find("latest").hunt()).reproduce == result.reproduce
 
 
-async def test_the_time_for_shrinking_is_the_total_of_all_kinds():
+@shortened
+async def test_the_time_for_shrinking_is_the_total_of_all_kinds(impatient):
     async with WithTwoBugs() as cluster:
-        result = await simulated_runner(f"{SHORT} --keep-going --shrink-for 40s", cluster).run()
-    assert 0 < sum(trial.seconds for trial in result.hunt.trials if not trial.pattern) <= 40
+        result = await simulated_runner(f"{SHORT} --keep-going --shrink-for 20s {impatient}", cluster).run()
+    assert 0 < sum(trial.seconds for trial in result.hunt.trials if not trial.pattern) <= 20
 
 
+@shortened
 async def test_an_interrupted_hunt_that_keeps_going_has_its_violation_and_names_the_untried_patterns():
     def interrupt_second_trial(progress):
         if progress.trial.number == 2:
@@ -210,18 +221,20 @@ async def test_an_interrupted_hunt_that_keeps_going_has_its_violation_and_names_
     assert (result.verdict.exit_code, result.verdict.reasons[-1].word) == (4, "patterns not tried")
 
 
-async def test_a_trial_with_a_full_disk_does_not_count_whatever_it_lost():
+@shortened
+async def test_a_trial_with_a_full_disk_does_not_count_whatever_it_lost(impatient):
     class OnFullDisk(Forgetful):
         def start(self):
             self.full_disk = FullDisk(self.now(), "/data", 0, False)
 
     async with OnFullDisk() as cluster:
-        result = await simulated_runner("--pattern power-cuts --for 1s", cluster).run()
+        result = await simulated_runner(f"--pattern power-cuts --for 1s {impatient}", cluster).run()
     assert (result.verdict.exit_code, result.violation) == (11, None)
     assert "disk was full" in result.hunt.trials[0].why_not_counted
 
 
 @pytest.mark.parametrize(("error", "kind"), [(CrashAtStartError, ViolationKind.CRASH_AT_START), (ClusterError, None)])
+@shortened
 async def test_only_a_crash_at_a_later_start_is_a_violation_and_its_pattern_is_tried_again(error, kind):
     class FailsSecondStart(SimulatedCluster):
         starts = 0

@@ -22,7 +22,7 @@ from tests.support.simulation import connection, engine
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 BUSY = Bottleneck.OTHER_PROGRAMS.label
 SEARCH = "capacity --workload puts.toml --step 2 --rate 20 --max-rate 80 --threshold write.p(99)<250ms"
 
@@ -114,6 +114,7 @@ async def test_a_failure_far_below_a_sustained_rate_makes_a_busy_search_unreliab
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("light_trials", "short_patterns")
 @pytest.mark.parametrize(("machine", "warned"), [(OTHERS_FILL, [1]), (NODES_FILL, [])])
 async def test_a_hunt_warns_after_its_first_trial_on_a_busy_machine(plant, machine, warned):
     plant(machine)

@@ -18,7 +18,7 @@ from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, run_command
 from tests.support.verdict_views import said_by_all
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys")
 
 DRILL = "drill --users 3 --check-reads off"
 """Without the registers, which take half of the time."""
@@ -29,9 +29,7 @@ def reasons_of(ended):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(
-    "kind", [FaultKind.KILL, *(pytest.param(kind, marks=pytest.mark.heavy) for kind in ("pause", "isolate"))]
-)
+@pytest.mark.parametrize("kind", [FaultKind.KILL, "pause", "isolate"])
 async def test_each_round_replaces_the_leader_and_measures_its_own_downtime(kind):
     async with SimulatedCluster(return_s=0.5) as cluster:
         cluster.outages = {1: 0.6, 2: 1.4}.get
@@ -49,6 +47,7 @@ async def test_each_round_replaces_the_leader_and_measures_its_own_downtime(kind
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_downtime_over_the_limit_fails_the_drill():
     async with SimulatedCluster(outage_s=1.0) as cluster:
         ended = await run_command(f"{DRILL} --rounds 1 --max-unavailable 0.5s", cluster)
@@ -57,6 +56,7 @@ async def test_downtime_over_the_limit_fails_the_drill():
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_a_lost_write_fails_the_drill():
     writes = WritesOfTheRun()
 
@@ -65,11 +65,12 @@ async def test_a_lost_write_fails_the_drill():
             servers.lose(namespace, key, 0, 1, 2)
 
     async with SimulatedCluster(rule=lose_one) as cluster:
-        ended = await run_command(f"{DRILL} --rounds 1", cluster)
+        ended = await run_command(f"{DRILL} --rounds 1 --wait 5", cluster)
     assert (ended.exit_code, ended.session.result.drill.load.verification.lost) == (errors.EXIT_DATA_LOSS, 1)
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_a_threshold_of_the_load_fails_the_drill():
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"{DRILL} --rounds 1 --threshold failures.count==0", cluster)
@@ -77,6 +78,7 @@ async def test_a_threshold_of_the_load_fails_the_drill():
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_a_node_that_never_comes_back_ends_the_drill():
     async with SimulatedCluster() as cluster:
         cluster.comes_back = False

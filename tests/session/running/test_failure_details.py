@@ -25,9 +25,9 @@ from tests.support.simulation.session import open_session, run_command, settings
 from tests.support.unsynced import skip_unless_unsynced_data_is_known
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys")
 
-RUN = "--scenario write-10u --duration 4"
+RUN = "--scenario write-1u --wait 5s --duration 2"
 POWER_CUT = f"{RUN} --faults 'kill all @1s for 100ms'"
 
 
@@ -68,6 +68,7 @@ def kinds_of(result, check):
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_a_power_cut_without_the_flag_has_a_note_and_passes():
     async with ClusterWithFolders() as cluster:
         ended = await run_command(POWER_CUT, cluster)
@@ -77,6 +78,7 @@ async def test_a_power_cut_without_the_flag_has_a_note_and_passes():
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_the_files_that_lost_data_are_named():
     skip_unless_unsynced_data_is_known()
     async with ClusterWithFolders() as cluster:
@@ -90,6 +92,7 @@ async def test_the_files_that_lost_data_are_named():
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_nodes_that_wrote_nothing_do_not_pass_plainly():
     skip_unless_unsynced_data_is_known()
     async with ClusterWithFolders(has_written=False) as cluster:
@@ -99,6 +102,7 @@ async def test_nodes_that_wrote_nothing_do_not_pass_plainly():
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("flag", ["", "--demo-fsync"])
+@pytest.mark.usefixtures("slow_polls")
 async def test_only_a_demo_without_fsync_is_excused(flag):
     skip_unless_unsynced_data_is_known()
     async with ClusterWithFolders(is_buggy=True) as cluster:
@@ -143,18 +147,20 @@ async def test_a_failed_run_shows_its_command_everywhere_and_keeps_its_data(caps
 @pytest.mark.heavy
 async def test_a_failed_threshold_has_a_command_and_no_data():
     async with ClusterWithFolders() as cluster:
-        ended = await run_command(f"{RUN} --scenario read-1u --threshold 'write-10u: failures.count>5'", cluster)
+        ended = await run_command(f"{RUN} --scenario read-1u --threshold 'write-1u: failures.count>5'", cluster)
     failed, passed = ended.session.result.scenarios
     assert (ended.exit_code, failed.node_data, kinds_of(failed, "node data")) == (errors.EXIT_THRESHOLD, "", [])
     assert shlex.join(failed.reproduce) in ended.stdout
-    assert passed.reproduce[3:] == ("--scenario", "read-1u", "--duration", "4")
+    assert passed.reproduce[3:] == ("--scenario", "read-1u", "--wait", "5s", "--duration", "2")
 
 
 @pytest.mark.heavy
 async def test_a_drill_has_its_command_and_data_in_json():
     async with ClusterWithFolders(is_buggy=True) as cluster:
-        ended = await run_command("drill --rounds 1 --json", cluster)
-    assert ended.document["reproduce"] == ["confman-tui", "drill", "--headless", "--demo", "--rounds", "1"]
+        ended = await run_command("drill --wait 5s --users 3 --rounds 1 --json", cluster)
+    assert ended.document["reproduce"] == shlex.split(
+        "confman-tui drill --headless --demo --wait 5s --users 3 --rounds 1"
+    )
     assert Path(ended.document["node_data"]).is_dir()
 
 
@@ -169,14 +175,14 @@ async def test_a_step_of_a_series_is_repeated_by_itself():
 @pytest.mark.heavy
 async def test_a_step_of_a_sweep_is_repeated_by_the_sweep():
     async with ClusterWithFolders() as cluster:
-        ended = await run_command("sweep --entries 100,200 --duration 1", cluster)
+        ended = await run_command("sweep --entries 20,40 --duration 1", cluster)
     assert ended.session.result.runs[-1].reproduce[:3] == ("confman-tui", "sweep", "--demo")
 
 
 @pytest.mark.heavy
 async def test_faults_from_keys_become_a_schedule():
     async with ClusterWithFolders() as cluster, open_session(RUN, cluster, interactive=True) as (session, _):
-        running = asyncio.create_task(run_scenarios_in_turn(session, ["write-10u"]))
+        running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
         await until(lambda: session.run is not None)
         tracker = session.cluster.incidents.fault_tracker
         await asyncio.sleep(1)
@@ -189,14 +195,15 @@ async def test_faults_from_keys_become_a_schedule():
 
 
 @pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
 async def test_the_limit_is_for_all_runs_of_a_session_and_keeping_can_be_turned_off():
     async with ClusterWithFolders() as cluster, open_session(RUN, cluster) as (session, _):
         session.is_sample = True
         session.saver.node_data = NodeDataKeeper(limit_bytes=20_000)
         cluster.loses_writes = True
-        kept, too_much = [(await run_scenarios_in_turn(session, ["write-10u"]))[0] for _ in range(2)]
+        kept, too_much = [(await run_scenarios_in_turn(session, ["write-1u"]))[0] for _ in range(2)]
         session.saver.node_data.is_enabled = False
-        (turned_off,) = await run_scenarios_in_turn(session, ["write-10u"])
+        (turned_off,) = await run_scenarios_in_turn(session, ["write-1u"])
     assert [kinds_of(run, "node data") for run in (kept, too_much, turned_off)] == [
         [NodeDataKept.kind],
         [NodeDataTooLarge.kind],

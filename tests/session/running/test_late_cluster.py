@@ -17,7 +17,7 @@ from tests.support.simulation import connection
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command, settings_of, simulated_session
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 OWN_NODES = SimpleNamespace(urls=NODES)
 

@@ -15,18 +15,18 @@ from confman_tui.checks.progress.progress_statements import (
     ProgressUndecided,
     UndecidedCause,
 )
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.hunt.violations import violations_in
 from confman_tui.session.running.runs import run_scenario
 from confman_tui.session.running.seeding import seed_if_needed
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.wording.finding_text import read_statement
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, run_command
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 WAIT_S = 12
 LOAD = f"--workload mix.toml --wait {WAIT_S}s --check-reads off --poll 500ms --poll-alert 500ms"
 TRIAL = f"{LOAD} --as-trial --request-timeout 2s"

@@ -39,13 +39,14 @@ from confman_tui.wording.verdicts import exit_code_lines
 from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, run_command
 from tests.support.troubled_confman import TroubledConfman
 from tests.support.verdict_views import said_by_all
 from tests.support.workloads import workload_flags
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys")
 
 RESULTS = Path("results")
 WRITE = "--scenario write-10u --users 4"
@@ -116,7 +117,7 @@ async def test_writes_that_an_election_loses_fail_the_run():
 
     async with SimulatedCluster(rule=note) as cluster:
         cluster.outages = lose_the_latest
-        ended = await run_command(f"{WRITE} --duration 2 --faults 'kill leader @0.5s for 0.5s'", cluster)
+        ended = await run_command(f"{WRITE} --duration 2 --wait 5 --faults 'kill leader @0.5s for 0.5s'", cluster)
     assert (ended.exit_code, ended.result.verification.lost) == (errors.EXIT_DATA_LOSS, 3)
     assert said_by_all(RESULTS, wrong_nodes="all nodes")[1] == errors.EXIT_DATA_LOSS
 
@@ -237,7 +238,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_previo
     async with Whole() as cluster, open_session("--repeat 2 --duration 0.5 --warmup 1", cluster) as (session, recorded):
         (first,) = await run_scenarios_in_turn(session, ["write-10u"])
         assert session.result.scenarios == (first,)
-        assert [run.entries_before for run in first.repeats] == [110, 110], "10 for the warm-up"
+        assert [run.entries_before for run in first.repeats] == [FEW_KEYS + 10] * 2, "10 for the warm-up"
         assert [event.run for event in recorded.of(ScenarioStarted)] == [1, 2]
         assert [len(event.result.repeats) for event in recorded.of(ScenarioEnded)] == [0, 2]
         assert [event.sample.warmup for event in recorded.of(SampleRecorded)] == [True, False, True, False]
@@ -278,11 +279,11 @@ async def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user():
     async with Whole() as cluster:
         ended = await run_command("--scenario write-10u --scenario read-1u --warmup 1 --duration 0.3", cluster)
     writes, reads = ended.session.result.scenarios
-    assert writes.entries_before == 110
+    assert writes.entries_before == FEW_KEYS + 10
     assert writes.outcome.opening.ok > 100
     # requests that were in flight when the warm-up ended are measured, and have added no key
-    assert 100 + writes.outcome.requests <= reads.entries_before <= 110 + writes.outcome.requests
-    assert [run.entries_before for run in RunStore(RESULTS).runs()] == [reads.entries_before, 110]
+    assert FEW_KEYS <= reads.entries_before - writes.outcome.requests <= FEW_KEYS + 10
+    assert [run.entries_before for run in RunStore(RESULTS).runs()] == [reads.entries_before, FEW_KEYS + 10]
 
 
 @pytest.mark.heavy

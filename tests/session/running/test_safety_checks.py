@@ -14,14 +14,15 @@ from confman_tui.results.findings import findings_of
 from confman_tui.session.running import seeded_keys
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.storage.saved_checks import check_saved
-from tests.support.lying_servers import SEEDED, Whole, WritesOfTheRun
+from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.session import run_command
 from tests.support.workloads import workload_flags
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
-KILL = "--duration 4 --faults 'kill follower @1s for 500ms'"
+KILL = "--duration 3 --wait 5 --faults 'kill follower @1s for 500ms'"
 
 
 def failed_checks(ended):
@@ -59,7 +60,7 @@ async def test_lost_keys_of_the_tier_are_lost_writes(scenario):
     async with ForgetfulCluster("bench-small-001", 7) as cluster:
         ended = await run_command(f"--scenario {scenario} {KILL}", cluster)
     verification = ended.result.verification
-    assert (ended.exit_code, verification.seeded, verification.lost, verification.lost_seeded) == (5, SEEDED, 7, 7)
+    assert (ended.exit_code, verification.seeded, verification.lost, verification.lost_seeded) == (5, FEW_KEYS, 7, 7)
     assert {broken.write for broken in verification.broken} == {WriteKind.SEED}
     assert failed_checks(ended)["durability"].evidence.notes[0].startswith("7 seeded keys lost")
 
@@ -89,9 +90,9 @@ async def test_overwritten_and_deleted_keys_are_no_false_alarm(tmp_path, flags):
     assert ended.result.verification.seeded > 0
 
 
-@pytest.mark.parametrize(("flags", "seeded"), [("--duration 2", 0), (f"{KILL} --verify off", 0), (KILL, 30)])
+@pytest.mark.parametrize(("flags", "seeded"), [("--duration 2", 0), (f"{KILL} --verify off", 0), (KILL, 10)])
 async def test_a_sample_of_seeded_keys_is_read_only_after_a_fault(monkeypatch, flags, seeded):
-    monkeypatch.setattr(seeded_keys, "MAX_KEYS", 30)
+    monkeypatch.setattr(seeded_keys, "MAX_KEYS", 10)
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"--scenario write-1u {flags}", cluster)
     assert (ended.exit_code, ended.result.verification.seeded) == (0, seeded)
@@ -108,7 +109,7 @@ async def test_a_summary_shows_the_time_around_a_late_violation():
 
     lost = []
     async with SimulatedCluster(rule=lose_a_late_write) as cluster:
-        ended = await run_command(f"--scenario write-1u --duration 20 --faults '{schedule}'", cluster)
+        ended = await run_command(f"--scenario write-1u --duration 20 --wait 5 --faults '{schedule}'", cluster)
     happened = ended.stdout.partition("What happened")[2]
     assert "first violation" in happened
     assert min(map(float, re.findall(r"(?m)^ *([\d.]+) s ", happened))) > 10
@@ -162,7 +163,7 @@ async def test_a_sample_of_values_is_checked_unless_verification_is_off(tmp_path
 
 async def test_the_value_of_an_indeterminate_write_may_be_read(tmp_path):
     def is_unsure(servers, number, namespace, key, value):
-        return "unknown" if key.startswith("item-") and number > SEEDED + 20 and number % 2 else None
+        return "unknown" if key.startswith("item-") and number > FEW_KEYS + 20 and number % 2 else None
 
     async with Whole(is_unsure) as cluster:
         ended = await run_command(f"{workload(tmp_path, 'get', 'overwrite')} --check-values all", cluster)

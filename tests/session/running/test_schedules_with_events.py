@@ -9,12 +9,12 @@ from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import run_command
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 A, B, C = NODES
 
 
 async def run_schedule(cluster, schedule, flags=""):
-    return await run_command(f"--scenario write-1u --poll-alert 250ms --faults '{schedule}' {flags}", cluster)
+    return await run_command(f"--scenario write-1u --faults '{schedule}' {flags}", cluster)
 
 
 def done(ended):
@@ -26,7 +26,7 @@ def offsets(ended):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("election_s", "recovery_s"), [(0.5, 0.2), pytest.param(11.0, 25.0, marks=pytest.mark.heavy)])
+@pytest.mark.parametrize(("election_s", "recovery_s"), [(0.5, 0.2), (11.0, 25.0)])
 async def test_one_schedule_takes_effect_on_a_fast_and_on_a_slow_cluster(election_s, recovery_s):
     schedule = (
         "kill leader after 10 writes until election; kill leader after recovery until election; end after recovery"

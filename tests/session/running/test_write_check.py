@@ -14,19 +14,20 @@ from confman_tui.session.events import Phase, PhaseChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.storage.saved_checks import check_saved
-from tests.support.lying_servers import SEEDED, Whole, WritesOfTheRun
+from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import run_command
 from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
 from tests.support.verdict_views import said_by_all
 from tests.support.workloads import workload_flags
 
-pytestmark = pytest.mark.usefixtures("simulation")
+pytestmark = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 
 RESULTS = Path("results")
-WRITE = "--json --scenario write-10u --duration 1"
+WRITE = "--json --scenario write-10u --duration 1 --wait 6"
 FALLS_BEHIND_AT = 10
 """The number of the run's write from which the third node knows no leader, and lacks what is written."""
 
@@ -140,7 +141,7 @@ async def test_a_lost_blob_fails_the_run_and_a_later_check():
             servers.bad_keys[namespace, key] = dict.fromkeys(range(3), BLOB_MISSING)
 
     async with TroubledConfman(lose_one) as cluster:
-        ended = await run_command("--scenario write-1u --duration 1 --payload 64KB", cluster)
+        ended = await run_command("--scenario write-1u --duration 1 --payload 64KB --wait 6", cluster)
     verification = ended.result.verification
     assert (ended.exit_code, verification.unreadable, verification.unread, verification.nodes_read) == (5, 1, 0, 3)
     assert BLOB_MISSING[1]["title"] in verification.note
@@ -153,7 +154,7 @@ async def lost_writes(rule, operation, folder):
     """Run a workload of one operation, which must fail, and return how many writes it lost."""
     flags = workload_flags(folder, [operation], users=2)
     async with Whole(rule) as cluster:
-        ended = await run_command(shlex.join(flags), cluster)
+        ended = await run_command(f"{shlex.join(flags)} --wait 6", cluster)
     assert ended.exit_code == errors.EXIT_DATA_LOSS
     return ended.result.verification.lost
 
@@ -227,7 +228,7 @@ async def test_without_verification_nothing_is_claimed():
 @pytest.mark.heavy
 async def test_a_run_without_an_acknowledged_write_is_inconclusive():
     def confirms_only_seeding(servers, number, namespace, key, value):
-        return "unknown" if number > SEEDED + 1 and not namespace.endswith("owner") else None
+        return "unknown" if number > FEW_KEYS + 1 and not namespace.endswith("owner") else None
 
     async with Whole(confirms_only_seeding) as cluster:
         ended = await run_command("--scenario write-1u --probe off --duration 500ms", cluster)

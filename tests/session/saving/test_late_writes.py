@@ -24,7 +24,7 @@ from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.simulation.session import open_session
 
-pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
 REFUSED_AT = 2
 """The number of the run's write that is refused."""
