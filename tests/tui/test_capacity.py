@@ -1,6 +1,5 @@
 """The capacity search in the dashboard."""
 
-from dataclasses import replace
 
 import pytest
 from textual.widgets import Input
@@ -62,7 +61,7 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
 
         ended = search([100, 100, 200], None)
         last = ScenarioEnded(ended.points[-1].results[0], trial=True)
-        await board.emit(last, SeriesEnded(ended), replace(running, phase=Phase.IDLE))
+        await board.emit(last, SeriesEnded(ended), PhaseChanged(Phase.IDLE, running.at))
         await board.press("escape")
         assert "capacity passed · sustains 100 writes/s at p99 < 50 ms; 200 does not" in board.text()
 
