@@ -7,8 +7,9 @@ import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import KeyReadOnlyError, KeyRefusedError
-from confman_tui.clients.login.poll_token import PollToken
+from confman_tui.clients.login.poll_token import PollToken, Renewal
 from confman_tui.clients.policy import LOGIN_INTERVAL_S, Credentials, Login, NextAction, RequestPolicy
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.clock import now
 from confman_tui.systems.interface import Access, Account, Meaning
 from tests.support.hostile_servers import HostileServer, http
@@ -105,3 +106,18 @@ async def test_neither_requests_nor_polls_log_in_over_and_over(response, login_r
                     await client.put_entry(node.url, "bench", "key", "value")
                 await token.renew(Meaning.FORBIDDEN, send)
     assert [asked.headers.get("authorization") for asked in node.asked if "auth" in asked.path] == [None] * logins
+
+
+@pytest.mark.parametrize(("was_down", "logins"), [(False, 1), (True, 2)])
+async def test_a_poll_logs_in_again_at_once_only_at_a_node_that_was_down(was_down, logins):
+    async def send(request):
+        return EXPIRED
+
+    with HostileServer(lambda asked: [http(*TOKEN)]) as node:
+        async with ClusterClient("", access=ACCESS) as client:
+            token = PollToken(client.logins, node.url, lambda: 100.0)
+            assert await token.renew(Meaning.LOGIN, send) is Renewal.RETRY
+            if was_down:
+                token.record_poll(PollKind.REFUSED)
+            assert await token.renew(Meaning.LOGIN, send) is (Renewal.RETRY if was_down else Renewal.DENIED)
+    assert len(node.asked) == logins

@@ -27,6 +27,13 @@ async def test_later_rounds_show_the_command_for_any_leader():
     )
 
 
+async def test_the_command_for_later_rounds_hides_its_secrets():
+    commands = dict.fromkeys(FAULT_CMD_KINDS, "do --password hunter2 {fault} {port}")
+    preview = preview_drill(await injector_with(FaultInjectionMethods(commands=commands)), "pause", 3)
+    assert "--password" in preview.commands[-1]
+    assert "hunter2" not in str(preview)
+
+
 async def test_an_undo_that_is_impossible_is_named():
     kill, restart = preview_drill(await injector_with(FaultInjectionMethods(signals=True)), "kill", 1).commands
     assert kill.startswith("kill :6100 with SIGKILL (")

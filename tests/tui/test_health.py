@@ -14,9 +14,13 @@ from confman_tui.session.events import ClusterChanged, Event, FactObserved, Phas
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.layout import Contents, plan_layout
+from confman_tui.tui.nodes.grid_values import NodeValues
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply
+from confman_tui.tui.time_series.store import History
 from tests.support.health import URLS, poll_of, view_of
 from tests.support.screen import open_screen
 
@@ -140,3 +144,22 @@ async def test_no_card_says_follower_while_the_leader_matches_no_member(tmp_path
         await board.emit(ClusterChanged(replace(view_of("fff", board.clock.now), leader="a stranger"), 0.0))
         await board.drawn()
         assert board.text().count("role unknown") == 3, board.text()
+
+
+def test_the_node_view_marks_a_slow_disk_only_on_its_own_node():
+    events: list[Event] = [ClusterChanged(view_of("Lff"), 0.0005)]
+    monitor = HealthMonitor(HealthTracker(LIMITS), events.append)
+    for url, fsync_ms in zip(URLS, (2.0, 2.0, 40.0), strict=False):
+        metrics = HealthMetrics(fsync_ms, 50, fsync_ms, 2**31, fsync_period_s=60.0)
+        monitor.tracker.record_scrape(NodeScrape(url, 100.0, health=metrics))
+    monitor.refresh(view_of("Lff"))
+    state = initial_state([])
+    for event in events:
+        apply(state, event, 100.0)
+
+    marked = []
+    for url in URLS[:3]:
+        groups = NodeValues(Frame(state, History(), 100.0), url, ThemeStyles(dark=True)).groups()
+        marked += [(url, cell.name) for group in groups for cell in group if "▲" in cell.value]
+
+    assert marked == [(URLS[2], "fsync p99")]

@@ -13,6 +13,7 @@ from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
+from confman_tui.workloads.data.claims import TierOwner
 from confman_tui.workloads.data.lease import LeaseHeldError, TierLease
 from tests.support.keys import ADMIN
 from tests.support.lying_servers import Whole
@@ -162,6 +163,26 @@ async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster):
         assert f"{left} namespaces of earlier runs removed" in recorded.texts()
         assert LeftoversFound(()) in recorded.events, "so that its key goes away"
     assert namespaces(cluster) == set()
+
+
+async def test_leftovers_that_another_program_has_claimed_since_are_not_removed(
+    cluster, few_keys, tmp_path, monkeypatch
+):
+    cluster.namespaces.update({"bench-large-000": "left", "bench-large-1mb-000": "left"})
+    async with benchmark(cluster) as (session, recorded):
+        await open_cluster(session)
+        assert recorded.of(LeftoversFound)[-1].namespaces == ("bench-large-000", "bench-large-1mb-000")
+        async with ClusterClient(ADMIN, nodes=cluster.urls) as client:
+            with monkeypatch.context() as patch:
+                patch.setattr(TierOwner, "this_program", lambda: TierOwner("ci", "elsewhere", 7, 1.0, "2027-01-01"))
+                lease = await TierLease.acquire(
+                    client, lambda: cluster.urls[0], cluster.urls, "large", tmp_path, clock=session.clock
+                )
+            await changes.remove_leftovers(session)
+            left = namespaces(cluster)
+            await lease.release()
+    assert "bench-large-000" in left
+    assert "bench-large-1mb-000" not in left
 
 
 async def test_a_search_that_is_stopped_opens_nothing(cluster):

@@ -19,6 +19,7 @@ from confman_tui.storage.files.output_folder import (
     check_writable,
     os_error_text,
     path_of,
+    publish,
     remove,
     replacing,
 )
@@ -260,3 +261,13 @@ def test_a_file_that_is_mounted_into_a_container_is_written(tmp_path, folder):
     inside = ["unshare", "-rm", "sh", "-c", f'{mounts} && "$@"', "sh"]
     subprocess.run([*inside, sys.executable, "-c", write], cwd=tmp_path, check=True)
     assert (tmp_path / "outside").read_text() == "new"
+
+
+@pytest.mark.parametrize("mode", [0o600, 0o664])
+def test_a_published_file_keeps_the_permissions_of_the_one_that_it_replaces(tmp_path, mode):
+    saved = _write(tmp_path / "saved.csv", "new")
+    saved.chmod(0o644)
+    target = _write(tmp_path / "latest.csv", "old")
+    target.chmod(mode)
+    publish({saved: target})
+    assert (target.read_text(), target.stat().st_mode & 0o777) == ("new", mode)

@@ -194,3 +194,24 @@ def test_a_client_agent_without_servers_does_not_say_that_they_have_no_leader(an
     while status is None:
         status = reader.status(*answer)
     assert (status.ready, status.reaches_members) == (False, reaches)
+
+
+@pytest.mark.parametrize(
+    ("error", "is_certainly_not_applied"),
+    [
+        ("No cluster leader", True),
+        ("node is not the leader", True),
+        ("rpc error getting client: connection refused", True),
+        ("rate limit exceeded", True),
+        ("ACL not found", True),
+        ("Permission denied", True),
+        ("leadership lost while committing log", False),
+        ("leadership transfer in progress", False),
+        ("Raft leader not found in server lookup mapping", False),
+        ("timed out enqueuing operation", False),
+        ("rpc error making call: EOF", False),
+        ("an error of a later version", False),
+    ],
+)
+def test_a_failed_write_is_indeterminate_if_it_may_have_reached_the_log(error, is_certainly_not_applied):
+    assert SYSTEMS["consul"].outcome(500, error.encode()).not_done is is_certainly_not_applied

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.builtin.etcd_health import SIGNS
 from confman_tui.systems.interface import Account, KnownValue, Meaning, StatusError
 
 ETCD = SYSTEMS["etcd"]
@@ -140,3 +141,16 @@ def test_a_login_gives_the_token_of_each_request():
     for wrong in (b"", b"{}", b'{"token":"a\\r\\nHost: b"}'):
         with pytest.raises(ValueError, match="token"):
             ETCD.token(wrong)
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "serves"),
+    [
+        (200, b'{"health":"true"}', True),
+        (503, b'{"health":"false","reason":"RAFT NO LEADER"}', False),
+        (503, b'{"health":"false","reason":"ALARM NOSPACE"}', None),
+        (502, b"Bad Gateway", None),
+    ],
+)
+def test_the_health_endpoint_says_nothing_about_serving_while_there_is_an_alarm(status, body, serves):
+    assert SIGNS.serves_without_status.holds(status, body) is serves

@@ -32,3 +32,9 @@ def test_vault_on_consul_storage_has_no_raft_of_its_own():
 def test_the_advice_for_a_sealed_server_is_to_unseal_it():
     vault = SYSTEMS["vault"]
     assert "unseal it" in vault.facts.explain(vault.outcome(503, b'{"errors":["Vault is sealed"]}'))
+
+
+@pytest.mark.parametrize(("version", "path"), [(1, "/v1/secret/bench/key"), (2, "/v1/secret/metadata/bench/key")])
+def test_a_delete_removes_all_versions_of_a_secret(version, path):
+    request = SYSTEMS[f"vault?version={version}"].delete("bench", "key")
+    assert (request.method, request.path) == ("DELETE", path)
