@@ -1,6 +1,5 @@
 """The capacity search in the dashboard."""
 
-
 import pytest
 from textual.widgets import Input
 
