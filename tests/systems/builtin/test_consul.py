@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.cas import FUTURE_REVISION
 from confman_tui.systems.interface import Entry, KnownValue, Meaning, StatusError
 
 CONSUL = SYSTEMS["consul"]
@@ -215,3 +216,31 @@ def test_a_client_agent_without_servers_does_not_say_that_they_have_no_leader(an
 )
 def test_a_failed_write_is_indeterminate_if_it_may_have_reached_the_log(error, is_certainly_not_applied):
     assert SYSTEMS["consul"].outcome(500, error.encode()).not_done is is_certainly_not_applied
+
+
+def test_only_the_delete_of_a_namespace_is_recursive_and_it_ends_at_the_slash():
+    assert CONSUL.delete("bench")[:2] == ("DELETE", "/v1/kv/bench/?recurse")
+    assert CONSUL.delete("bench", "k")[:2] == ("DELETE", "/v1/kv/bench/k")
+
+
+def test_only_local_reads_may_be_stale():
+    assert CONSUL.read("n", "k").request.path == "/v1/kv/n/k?consistent"
+    assert CONSUL.entries("n").request.path == "/v1/kv/n/?recurse&consistent"
+    assert CONSUL.local_read("n", "k").request.path == "/v1/kv/n/k?stale"
+    assert CONSUL.local_entries("n").request.path == "/v1/kv/n/?recurse&stale"
+
+
+def test_a_trial_of_the_size_expects_a_revision_that_no_key_has():
+    assert CONSUL.size_trial("n", "k", "v", cas=False).path == f"/v1/kv/n/k?cas={FUTURE_REVISION}"
+    (operation,) = json.loads(CONSUL.size_trial("n", "k", "v", cas=True).body)
+    assert (operation["KV"]["Verb"], operation["KV"]["Index"]) == ("cas", FUTURE_REVISION)
+
+
+@pytest.mark.parametrize(("status", "serves"), [(200, True), (500, False), (403, None), (429, None)])
+def test_a_refused_check_says_nothing_about_serving(status, serves):
+    assert CONSUL.signs.serves.holds(status, b"") is serves
+
+
+def test_every_server_that_gossip_does_not_call_alive_has_failed():
+    servers = [{"ID": state, "SerfStatus": state, "Healthy": False} for state in ("alive", "failed", "left")]
+    assert CONSUL.failed_members(json.dumps({"Servers": servers}).encode()) == ("failed", "left")

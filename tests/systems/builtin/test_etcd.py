@@ -154,3 +154,93 @@ def test_a_login_gives_the_token_of_each_request():
 )
 def test_the_health_endpoint_says_nothing_about_serving_while_there_is_an_alarm(status, body, serves):
     assert SIGNS.serves_without_status.holds(status, body) is serves
+
+
+@pytest.mark.parametrize(
+    ("message", "meaning", "is_certainly_not_applied"),
+    [
+        ("leader changed", Meaning.NO_LEADER, True),
+        ("rpc not supported for learner", Meaning.BUSY, True),
+        ("too many requests", Meaning.THROTTLED, True),
+        ("revision of auth store is old", Meaning.LOGIN, True),
+        ("authentication failed, invalid user ID or password", Meaning.LOGIN, True),
+        ("request timed out, possibly due to previous leader failure", Meaning.NOT_REPLICATED, False),
+        ("an error of a later version", Meaning.BUSY, False),
+    ],
+)
+def test_a_failed_write_is_indeterminate_if_it_may_have_been_proposed(message, meaning, is_certainly_not_applied):
+    body = json.dumps({"code": 14, "message": f"etcdserver: {message}"}).encode()
+    assert ETCD.outcome(503, body)[:2] == (meaning, is_certainly_not_applied)
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "serves"),
+    [
+        (200, b'{"header":{"revision":"7"}}', True),
+        (403, b'{"message":"etcdserver: permission denied"}', True),
+        (400, b'{"message":"etcdserver: user name is empty"}', True),
+        (503, b'{"message":"etcdserver: request timed out"}', False),
+        (500, b'{"error":"context deadline exceeded"}', False),
+        (503, b'{"message":"etcdserver: leader changed"}', None),
+        (429, b'{"message":"etcdserver: too many requests"}', None),
+        (200, b"<html>", None),
+    ],
+)
+def test_a_member_serves_if_its_read_got_past_the_quorum(status, body, serves):
+    assert SIGNS.serves.holds(status, body) is serves
+
+
+def test_a_delete_reaches_no_key_beyond_its_namespace_or_its_key():
+    def range_of(request):
+        return {name: b64decode(value) for name, value in json.loads(request.body).items()}
+
+    assert range_of(ETCD.delete("bench")) == {"key": b"bench/", "range_end": b"bench0"}
+    assert range_of(ETCD.delete("bench", "k")) == {"key": b"bench/k"}
+
+
+def test_a_listing_goes_on_after_the_last_key_of_a_full_page():
+    def page(names):
+        found = [{"key": b64encode(f"n/{name}".encode()).decode()} for name in names]
+        return json.dumps({"header": {}, "kvs": found}).encode()
+
+    listing = ETCD.entries("n")
+    limit = json.loads(listing.request.body)["limit"]
+    first = [*listing.feed(page(f"{number:05d}" for number in range(limit))), *listing.end()]
+    assert len(first) == limit
+    assert b64decode(json.loads(listing.request.body)["key"]) == f"n/{first[-1].key}\0".encode()
+    assert [entry.key for entry in (*listing.feed(page(["last"])), *listing.end())] == ["last"]
+    assert listing.request is None
+
+
+def test_a_count_leaves_out_the_given_namespaces_under_its_prefix():
+    counted = ETCD.count("bench-", ("bench-probe", "other"))
+    assert len(json.loads(counted.request.body)["success"]) == 2
+    counted.feed(b'{"responses":[{"response_range":{"count":"10"}},{"response_range":{"count":"3"}}]}')
+    assert counted.end() == [7]
+
+
+def test_a_status_has_the_members_own_numbers_and_all_alarms():
+    body = {
+        "header": {"cluster_id": "255", "member_id": "7", "revision": "30", "raft_term": "5"},
+        "version": "3.5.16",
+        "leader": "8",
+        "raftTerm": "4",
+        "raftIndex": "120",
+        "raftAppliedIndex": "110",
+        "dbSize": "4096",
+        "dbSizeInUse": "1024",
+        "isLearner": True,
+        "errors": ["memberID:8 alarm:NOSPACE ", "etcdserver: no leader"],
+    }
+    status = ETCD.status(200, json.dumps(body).encode())
+    assert (status.term, status.learner, status.identity) == (4, True, ("ff",))
+    vitals = status.vitals
+    assert (vitals.commit_index, vitals.applied_index, vitals.revision) == (120, 110, 30)
+    assert (vitals.db_bytes, vitals.db_in_use_bytes) == (4096, 1024)
+    assert [(alarm.name, alarm.raft_id) for alarm in vitals.alarms] == [("NOSPACE", "8")]
+
+
+def test_a_learner_is_listed_without_a_vote():
+    listed = {"header": {"cluster_id": "1"}, "members": [{"ID": "10", "name": "n1"}, {"ID": "11", "isLearner": True}]}
+    members = ETCD.members(json.dumps(listed).encode()).members
+    assert [(member.name, member.voter) for member in members] == [("n1", True), ("b", False)]

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from confman_tui.plugin import PluginError, Response
+from confman_tui.plugin import Outcome, PluginError, Response
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.builtin.vault import Vault
 
@@ -38,3 +38,78 @@ def test_the_advice_for_a_sealed_server_is_to_unseal_it():
 def test_a_delete_removes_all_versions_of_a_secret(version, path):
     request = SYSTEMS[f"vault?version={version}"].delete("bench", "key")
     assert (request.method, request.path) == ("DELETE", path)
+
+
+def vault_of(version):
+    class Configured(Vault):
+        options = Vault.options | {"version": version}
+
+    return Configured()
+
+
+@pytest.mark.parametrize(
+    ("version", "status", "error", "outcome"),
+    [
+        ("2", 400, "check-and-set parameter did not match the current version", Outcome.CONFLICT),
+        ("2", 400, "check-and-set parameter required for this call", Outcome.REJECTED),
+        ("2", 404, "", Outcome.MISSING),
+        ("2", 404, "no handler for route", Outcome.UNAVAILABLE),
+        ("auto", 404, "no handler for route", Outcome.REJECTED),
+        ("2", 500, "leadership lost while committing log", Outcome.UNAVAILABLE),
+    ],
+)
+def test_what_an_error_means(version, status, error, outcome):
+    assert vault_of(version).outcome(Response(status, json.dumps({"errors": [error]}).encode())) is outcome
+
+
+@pytest.mark.parametrize(
+    ("version", "mount", "message"),
+    [
+        ("auto", {"type": "pki", "path": "secret/", "options": None}, "not a KV secrets engine"),
+        ("auto", {"type": "kv", "path": "other/", "options": None}, "not a KV secrets engine"),
+        ("1", {"type": "kv", "path": "secret/", "options": {"version": "2"}}, "is KV version 2, not 1"),
+    ],
+)
+def test_a_mount_in_which_a_write_could_mean_anything_is_refused(version, mount, message):
+    with pytest.raises(PluginError, match=message):
+        result_of(vault_of(version).setup(writing=True), (200, {"data": mount}))
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "has_expired"),
+    [
+        (404, {"data": {"data": None, "metadata": {"deletion_time": "2026-01-01T00:00:00Z"}}}, True),
+        (200, {"data": {"data": {}, "metadata": {"deletion_time": "2036-01-01T00:00:00Z"}}}, False),
+        (404, {"errors": []}, False),
+    ],
+    ids=["expired", "will expire", "lost"],
+)
+def test_a_missing_secret_has_expired_only_if_its_metadata_says_so(status, body, has_expired):
+    assert result_of(vault_of("2").has_expired("bench/key"), (status, body)) is has_expired
+
+
+@pytest.mark.parametrize(
+    ("heard_at_second", "has_problem_by_host"),
+    [
+        ({"10.0.0.2": 30, "10.0.0.3": 28}, {"10.0.0.2": False, "10.0.0.3": False}),
+        ({"10.0.0.2": 30, "10.0.0.9": 30}, {"10.0.0.2": False, "10.0.0.9": True}),
+        ({"10.0.0.2": 30, "10.0.0.3": 24, "10.0.0.9": 30}, {"10.0.0.2": False, "10.0.0.9": True}),
+        ({"10.0.0.2": 31, "10.0.0.3": 25, "10.0.0.9": 30}, {"10.0.0.2": False}),
+        ({"10.0.0.2": 30, "vault-3": 30}, {"10.0.0.2": False}),
+    ],
+    ids=["all in place", "moved", "moved and still listed", "too early to tell", "a name for the address"],
+)
+def test_a_standby_has_moved_if_one_of_rafts_addresses_has_fallen_silent(heard_at_second, has_problem_by_host):
+    standbys = [
+        {
+            "active_node": False,
+            "api_address": host,
+            "cluster_address": f"https://{host}:8201",
+            "last_echo": f"2026-01-01T00:00:{second}Z",
+        }
+        for host, second in heard_at_second.items()
+    ]
+    servers = [{"address": f"10.0.0.{number}:8201", "leader": number == 1} for number in (1, 2, 3)]
+    configuration = {"data": {"config": {"servers": servers}}}
+    contacts = result_of(Vault().follower_contacts(), (200, {"nodes": standbys}), (200, configuration))
+    assert {contact.url: bool(contact.problem) for contact in contacts} == has_problem_by_host
