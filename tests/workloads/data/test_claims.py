@@ -1,0 +1,48 @@
+"""What a claim says about its owner."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.workloads.data.claims import TierOwner
+
+ELSEWHERE = TierOwner("ci", "elsewhere", 7, 1.0, "2027-01-01T12:00:00+00:00", "its process table")
+
+
+@pytest.mark.parametrize(
+    ("changes", "may_expire"),
+    [
+        pytest.param({}, False, id="this program"),
+        pytest.param({"pid": 1}, False, id="on this machine"),
+        pytest.param({"process_table": "another"}, True, id="in another container"),
+        pytest.param({"host": "elsewhere"}, True, id="on another machine"),
+        pytest.param({"host": "elsewhere", "process_table": ""}, False, id="of a version that never renews"),
+    ],
+)
+def test_only_a_claim_that_is_renewed_out_of_sight_may_expire(changes, may_expire):
+    assert replace(TierOwner.this_program(), **changes).may_expire is may_expire
+
+
+@pytest.mark.parametrize(("shift_s", "has_exited"), [(1.5, False), (-1.5, False), (2.5, True), (-2.5, True)])
+def test_a_start_time_that_is_off_by_under_two_seconds_is_of_the_same_process(shift_s, has_exited):
+    me = TierOwner.this_program()
+    assert replace(me, identity="", started=me.started + shift_s).has_exited is has_exited
+
+
+def test_an_owner_with_an_unknown_start_time_counts_as_running():
+    assert not replace(TierOwner.this_program(), identity="", started=0.0).has_exited
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_newer"),
+    [
+        pytest.param({}, False, id="the same claim"),
+        pytest.param({"pid": 8}, True, id="in the same second"),
+        pytest.param({"since": "2027-01-01T12:00:01+00:00"}, True, id="later"),
+        pytest.param({"since": "2027-01-01T11:59:59+00:00"}, False, id="earlier"),
+        pytest.param({"since": "2027-01-01T13:00:00+02:00"}, False, id="earlier, in another time zone"),
+        pytest.param({"since": "soon"}, False, id="unreadable"),
+    ],
+)
+def test_another_claim_is_newer_unless_it_was_made_earlier(changes, is_newer):
+    assert replace(ELSEWHERE, **changes).is_newer_than(ELSEWHERE) is is_newer
