@@ -202,6 +202,7 @@ def test_users_wait_for_the_first_node_that_is_ever_known(engine, server):
 @pytest.mark.heavy
 def test_readers_are_spread_over_the_ready_nodes(engine, server):
     server.seed(list(KEYS))
+    server.control(delay_s=0)  # as fast as the other
     with Server() as other:
         other.seed(list(KEYS))
         engine.set_targets(server.url, (server.url, other.url))
