@@ -1,6 +1,8 @@
 """The two sockets with something in between: what is changed, repeated or sent back does not arrive."""
 
 import socket
+import subprocess
+import sys
 import threading
 from contextlib import ExitStack
 
@@ -189,6 +191,34 @@ def test_a_message_counts_for_the_connection_that_it_came_from_and_has_one_part_
             assert len(master.bad) == 1
         finally:
             close(worker)
+            master.close()
+
+    on_a_hub(work)
+
+
+LEAVING_WORKER = f"""
+import os, sys
+from locust.rpc import Message
+from confman_tui.load.workers.protocol.sockets import WorkerSocket
+
+worker = WorkerSocket("127.0.0.1", int(sys.argv[1]), "worker", "{TOKEN}", lambda: None)
+worker.send(Message("quit", None, "worker"))
+worker.close(linger={int(DEADLINE_S * 1000)})
+os._exit(0)
+"""
+
+
+@pytest.mark.heavy
+def test_the_last_message_of_a_worker_arrives_although_its_process_ends_at_once():
+    def work():
+        master = Receiver()
+        worker = subprocess.Popen([sys.executable, "-c", LEAVING_WORKER, str(master.socket.port)])
+        try:
+            master.wait(lambda: bool(master.messages))
+            assert master.messages == [("worker", "quit")]
+        finally:
+            worker.kill()
+            worker.wait()
             master.close()
 
     on_a_hub(work)

@@ -310,8 +310,12 @@ class WorkerSocket(BaseSocket):
                     self._on_refused()
 
     def close(self, linger: int | None = None) -> None:
+        """Close the socket, and wait up to ``linger`` milliseconds for its queued messages to go out."""
         self._watcher.kill(block=False)
         with contextlib.suppress(zmq.ZMQError):
             self.socket.disable_monitor()
         self._handshake_event_socket.close(linger=0)
         super().close(linger=linger)  # type: ignore[no-untyped-call]
+        if linger:
+            # Closing does not wait: libzmq sends on its own thread, which would end with the process.
+            self.socket.context.term()
