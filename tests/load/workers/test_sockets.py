@@ -202,6 +202,8 @@ from locust.rpc import Message
 from confman_tui.load.workers.protocol.sockets import WorkerSocket
 
 worker = WorkerSocket("127.0.0.1", int(sys.argv[1]), "worker", "{TOKEN}", lambda: None)
+for _ in range(100):
+    worker.send(Message("heartbeat", {HEARTBEAT}, "worker"))
 worker.send(Message("quit", None, "worker"))
 worker.close(linger={int(DEADLINE_S * 1000)})
 os._exit(0)
@@ -214,8 +216,9 @@ def test_the_last_message_of_a_worker_arrives_although_its_process_ends_at_once(
         master = Receiver()
         worker = subprocess.Popen([sys.executable, "-c", LEAVING_WORKER, str(master.socket.port)])
         try:
-            master.wait(lambda: bool(master.messages))
-            assert master.messages == [("worker", "quit")]
+            master.wait(lambda: ("worker", "quit") in master.messages)
+            master.wait(lambda: not master.socket.buffered_bytes)
+            assert (len(master.messages), master.refused) == (101, 0)
         finally:
             worker.kill()
             worker.wait()
@@ -391,27 +394,18 @@ def test_connections_without_the_token_are_bounded_and_workers_still_join():
     on_a_hub(work)
 
 
-def test_the_last_message_arrives_even_if_either_side_ends_at_once():
+def test_the_last_message_of_the_master_arrives_although_it_closes_at_once():
     def work():
         master = Receiver()
         worker = WorkerSocket("127.0.0.1", master.socket.port, "worker", TOKEN, lambda: None)
         try:
-            for _beat in range(100):
-                beat(worker)
-            context = worker.socket.context
-            worker.close(linger=int(DEADLINE_S * 1000))
-            gevent.get_hub().threadpool.apply(context.term)
-            master.wait(lambda: len(master.messages) == 100)
-            master.wait(lambda: not master.socket.buffered_bytes)
-            assert master.refused == 0
-            other = WorkerSocket("127.0.0.1", master.socket.port, "other", TOKEN, lambda: None)
-            beat(other)
-            master.wait(lambda: len(master.messages) == 101)
-            master.socket.send_to_client(Message("quit", None, "other"))  # type: ignore[no-untyped-call]
+            beat(worker)
+            master.wait(lambda: len(master.messages) == 1)
+            master.socket.send_to_client(Message("quit", None, "worker"))  # type: ignore[no-untyped-call]
             master.socket.close(linger=int(DEADLINE_S * 1000))
-            assert other.recv().type == "quit"
-            close(other)
+            assert worker.recv().type == "quit"
         finally:
+            close(worker)
             master.close()
 
     on_a_hub(work)
