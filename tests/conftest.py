@@ -7,11 +7,13 @@ import asyncio
 import gc
 import os
 import random
+import re
 import signal
 import socket
 import sys
 from itertools import chain, groupby
 from math import ceil
+from pathlib import Path
 
 import pysyncobj  # noqa: F401 - for what it does to the socket module, which is undone below
 import pytest
@@ -80,6 +82,16 @@ def pytest_configure(config: pytest.Config) -> None:
         # Hypothesis also draws the constants of whichever modules are loaded, so its examples would depend on the tests
         # that ran before. Collecting them also takes each process ten seconds. The name is that of hypothesis 6.179.
         providers._get_local_constants = lambda: providers._local_constants
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Skip the import of a module whose own mark rules out all of its tests, since every worker would pay for it."""
+    is_only_exclusions = re.fullmatch(r"not \w+( and not \w+)*", config.option.markexpr)
+    if not (is_only_exclusions and collection_path.match("test_*.py")):
+        return None
+    excluded = "|".join(re.findall(r"not (\w+)", config.option.markexpr))
+    source = collection_path.read_text(encoding="utf-8")
+    return True if re.search(rf"^pytestmark = .*pytest\.mark\.({excluded})\b", source, re.MULTILINE) else None
 
 
 @pytest.hookimpl(wrapper=True)

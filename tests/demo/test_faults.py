@@ -227,6 +227,7 @@ def test_reads_go_on_without_a_leader(cluster):
     assert ask(leader, "GET", PATH + "kept").status == 200
 
 
+@pytest.mark.heavy
 def test_a_read_on_a_follower_of_a_paused_leader_is_answered_in_the_end(cluster):
     leader = leader_of(cluster)
     assert put(leader, "kept").status == 200

@@ -241,6 +241,7 @@ def compare_unsaved_views(command):
     return document
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize("found", IN_A_RUN)
 @pytest.mark.parametrize(("parent", "position"), POSITIONS)
 def test_a_finding_of_a_run_decides_its_command_unless_it_is_excused(parent, position, found, result_of):

@@ -137,6 +137,7 @@ async def test_a_capacity_search_is_repeated_as_a_whole():
     assert (again.command, again.rate, again.step_s, again.thresholds) == ("capacity", 2, 1, ("p99<0.001ms",))
 
 
+@pytest.mark.heavy
 @pytest.mark.usefixtures("simulation")
 @pytest.mark.parametrize(
     ("line", "first_line"),

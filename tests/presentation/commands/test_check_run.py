@@ -65,6 +65,7 @@ def unpacked(data):
         return gzip.decompress(data)
 
 
+@pytest.mark.heavy
 async def test_a_damaged_history_never_passes(tmp_path, command):
     path = (await saved_run(tmp_path)).path / history_file.HISTORY_FILE_NAME
     whole = path.read_bytes()

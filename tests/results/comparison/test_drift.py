@@ -38,6 +38,7 @@ def test_only_taking_turns_makes_samples(order, counts):
     assert tuple(map(len, sides(order, DRIFT[: len(order)]))) == counts
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(
     "order",
     [

@@ -269,6 +269,7 @@ def test_any_text_is_an_owner_or_none(text):
     assert TierOwner.parse(text) is None
 
 
+@pytest.mark.heavy
 @given(
     st.fixed_dictionaries(
         {name: st.text(max_size=9) | st.integers() | st.none() for name in ("user", "host", "pid", "started", "since")}

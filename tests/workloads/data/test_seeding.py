@@ -326,6 +326,7 @@ async def test_a_leader_that_stays_unknown_is_given_up_when_the_time_is_over():
         await LeaderRequests(lambda: next(known, None), stall_timeout_s=0.2).run_on_leader(ask)
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("seconds", "most"), [(0.1, 64), (2.0, 4)])
 def test_only_a_cluster_that_answers_briskly_gets_many_requests_at_once(seconds, most):
     running, counts = set(), []
