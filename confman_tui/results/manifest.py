@@ -13,9 +13,9 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.settings.scenarios import shown_run_name
 
-SCHEMA_VERSION = 8
-_FIRST_VERSION_WITH_WINDOW = 8
+SCHEMA_VERSION = 9
 """Version of ``run.json``, to be raised by one with every addition."""
+_FIRST_VERSION_WITH_WINDOW = 8
 
 RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment", "hunt"]
 
