@@ -50,6 +50,7 @@ class ReaderClient:
         self._request = 0
         self._gaps = ReportGaps(_LONGEST_SILENCE_S)
         self._spawned_at = 0.0
+        self._has_start_failed = False
         self._restart_timer: asyncio.TimerHandle | None = None
         self._request_done = asyncio.Event()
 
@@ -73,8 +74,12 @@ class ReaderClient:
         try:
             process = self._start_child("confman_tui.observer.node_reader")
         except OSError as error:
-            self._report_failure(f"can't be started ({error.strerror})")
+            if not self._has_start_failed:
+                self._report_failure(f"can't be started ({error.strerror}), and is tried again")
+            self._has_start_failed = True
+            self._restart_later()
             return
+        self._has_start_failed = False
         loop = asyncio.get_running_loop()
         pipe = process.message_pipe(loop, NodeReading | EventsRead | SourcesRead, self._on_message, self._on_end)
         self._reader = (process, pipe)
@@ -147,8 +152,11 @@ class ReaderClient:
         if (process := self._disconnect()) is not None:
             self._report_failure(f"ended ({process.exit_status_text()}) and is being restarted")
             _end(process, 0.0)
-            wait_s = max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - self._clock())
-            self._restart_timer = asyncio.get_running_loop().call_later(wait_s, self._restart)
+            self._restart_later()
+
+    def _restart_later(self) -> None:
+        wait_s = max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - self._clock())
+        self._restart_timer = asyncio.get_running_loop().call_later(wait_s, self._restart)
 
     def _report_failure(self, what: str) -> None:
         self._gaps.record_end()
