@@ -41,6 +41,12 @@ def _init_started_at() -> float | None:
     return started_at(1)
 
 
+@cache
+def _first_host_name() -> str:
+    """Read only once, since a Mac's name changes with its network, and our own claims must stay ours."""
+    return socket.gethostname()
+
+
 def _process_table() -> str:
     """Return a name that only programs share which see the same processes under the same pids."""
     try:
@@ -74,7 +80,7 @@ class TierOwner:
             user = str(os.getuid())
         since = datetime.now().astimezone().isoformat(timespec="seconds")
         pid = os.getpid()
-        return cls(user, socket.gethostname(), pid, started_at(pid) or 0.0, since, _process_table(), identity_of(pid))
+        return cls(user, _first_host_name(), pid, started_at(pid) or 0.0, since, _process_table(), identity_of(pid))
 
     @classmethod
     def parse(cls, text: str) -> TierOwner | None:
@@ -120,7 +126,8 @@ class TierOwner:
     @property
     def on_this_machine(self) -> bool:
         """Whether the owner's pid means the same process here."""
-        return self.host == socket.gethostname() and self.process_table in ("", _process_table())
+        has_our_name = self.host in (_first_host_name(), socket.gethostname())
+        return has_our_name and self.process_table in ("", _process_table())
 
     @property
     def may_expire(self) -> bool:

@@ -46,3 +46,13 @@ def test_an_owner_with_an_unknown_start_time_counts_as_running():
 )
 def test_another_claim_is_newer_unless_it_was_made_earlier(changes, is_newer):
     assert replace(ELSEWHERE, **changes).is_newer_than(ELSEWHERE) is is_newer
+
+
+@pytest.mark.parametrize("max_value_bytes", [10, 1000], ids=["anonymous", "whole"])
+def test_our_claim_stays_ours_when_the_host_name_changes(max_value_bytes, monkeypatch):
+    claimed = TierOwner.this_program().fitted_to(max_value_bytes).claim_text()
+    monkeypatch.setattr("socket.gethostname", lambda: "laptop.on-another-network")
+    owner = TierOwner.parse(claimed)
+    assert owner.is_this_program
+    assert not owner.may_expire
+    assert replace(TierOwner.this_program(), host="laptop.on-another-network", pid=1).on_this_machine
