@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [slow, lowest, newest]
+        stage: [slow, lowest, newest, ubuntu]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

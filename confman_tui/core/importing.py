@@ -6,6 +6,14 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+_MOST_FROZEN_BY_PYTHON = 1_500
+"""Python 3.12 counts its immortal objects as frozen, about 400. `gc.freeze` takes many thousands in any program."""
+
+
+def are_objects_frozen() -> bool:
+    """Return whether `gc.freeze` is in effect."""
+    return gc.get_freeze_count() > _MOST_FROZEN_BY_PYTHON
+
 
 @contextmanager
 def collector_paused() -> Iterator[None]:
@@ -15,7 +23,7 @@ def collector_paused() -> Iterator[None]:
     try:
         yield
     finally:
-        if gc.get_freeze_count() == 0:
+        if not are_objects_frozen():
             # moves them to the oldest generation without a search
             gc.freeze()
             gc.unfreeze()

@@ -7,6 +7,8 @@ import gc
 import sys
 from collections.abc import Iterator
 
+from confman_tui.core.importing import are_objects_frozen
+
 _SWITCH_INTERVAL_S = 0.00002
 
 
@@ -22,7 +24,7 @@ def tuned_gil_and_gc() -> Iterator[None]:
     """
     interval = sys.getswitchinterval()
     sys.setswitchinterval(_SWITCH_INTERVAL_S)
-    ours = gc.get_freeze_count() == 0
+    ours = not are_objects_frozen()
     gc.collect()
     if ours:
         gc.freeze()
