@@ -88,7 +88,7 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
 
 
 def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Verification | None) -> Iterator[Finding]:
-    if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in runs):
+    if any(run.outages or (run.watch and run.has_measured_downtime) for run in runs):
         outages = [outage for run in runs for outage in run.outages]
         if outages or not any(run.unobserved_writes_s for run in runs):
             yield _outages_finding(outages, verification)
@@ -114,11 +114,6 @@ def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
             led = [outage for outage in load.outages if _had_leader(outage)]
             if led:
                 yield replace(_outages_finding(led, load.verification), check=_DOWNTIME_WITH_A_LEADER)
-
-
-def _has_recorded_writes(run: ScenarioResult) -> bool:
-    """Return whether the run recorded writes that can reveal downtime. With a locustfile, only probe writes count."""
-    return bool(run.watch and run.watch.probe_writes) if run.outcome.named else run.outcome.writes_ok > 0
 
 
 def _fails_on_read_violations(run: ScenarioResult | DrillEnded) -> bool:

@@ -183,7 +183,7 @@ class ThresholdState(StrEnum):
     UNKNOWN = "unknown"
     """There was no data to check, which also fails the run."""
     INCONCLUSIVE = "inconclusive"
-    """The value is only a lower bound, and the limit lies above it."""
+    """The value is only a lower bound, and the limit lies above it; or no writes measured the downtime."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,6 +203,8 @@ class ThresholdOutcome:
     is_lower_bound: bool = False
     with_timeouts: float | None = None
     """Of a latency limit that passed: the value at which the requests that timed out would have failed it."""
+    lacks_writes: bool = False
+    """Whether a limit on write downtime is inconclusive because nothing wrote, in all of the run or in a part."""
 
     @property
     def is_in_doubt(self) -> bool:
@@ -322,6 +324,8 @@ class ScenarioResult(UsedParameters):
     """The most elections that the ``unobserved`` intervals can hide, plus one that had not ended; None: any number."""
     unobserved_writes_s: tuple[float, ...] = ()
     """The length of each unobserved time that can hide write downtime."""
+    write_pauses_s: tuple[float, ...] = ()
+    """The length of each time in which neither the load nor the probe wrote."""
     read_role: ReadRole | None = None
     """The role of the node that got all reads, in a run without an election."""
     snapshots: RunSnapshots | None = None
@@ -344,6 +348,16 @@ class ScenarioResult(UsedParameters):
         outcome = self.outcome
         ended_in_outage = any(outage.outlasts(outcome.ended) for outage in self.outages)
         return outcome.stall_unfinished or (outcome.stalled_users > 0 and ended_in_outage)
+
+    @property
+    def has_measured_downtime(self) -> bool:
+        """Whether writes showed downtime, or would have. A locustfile's own writes are not recorded, and the probe
+        that writes only during incidents misses those that the polls don't show."""
+        if self.outages or (self.outcome.writes_ok and not self.outcome.named):
+            return True
+        if self.watch is None or not self.watch.probe_writes:
+            return False
+        return bool(self.watch.pace.probe_s or self.outcome.named)
 
     @property
     def mean_users(self) -> float:

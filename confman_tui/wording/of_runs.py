@@ -49,6 +49,7 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     )
     imprecise = without_data.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
     inconclusive = Advice(Reason.THRESHOLD_INCONCLUSIVE, "run it again, and for longer if something had not ended")
+    lacks_writes = inconclusive.unless("nothing wrote", "add --probe 100ms, or run a scenario that writes")
     omits_timeouts = Advice(
         Reason.THRESHOLD_OMITS_TIMEOUTS, "add a threshold on failures, or raise the request timeout"
     )
@@ -59,6 +60,8 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     def advice_on(self, found: ThresholdNotMet, context: AdviceContext) -> Advice:
         if found.threshold.state is ThresholdState.UNKNOWN:
             return self.without_data if found.threshold.value is None else self.imprecise
+        if found.threshold.lacks_writes:
+            return self.lacks_writes
         if found.threshold.is_in_doubt:
             return self.inconclusive if found.threshold.with_timeouts is None else self.omits_timeouts
         if context.report_command:

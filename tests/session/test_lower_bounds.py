@@ -137,12 +137,36 @@ async def test_a_time_without_polls_matters_if_it_can_hide_too_many_elections(
     assert ended.exit_code == exit_code
 
 
+async def test_a_time_without_polls_hides_no_downtime_from_a_load_that_writes(monkeypatch):
+    line = f"--scenario write-1u --duration 8 {limits('downtime.max<1s')}"
+    assert states(await run_without_polls(monkeypatch, line, for_s=60, elections=0)) == ["held"]
+
+
 @pytest.mark.parametrize(
-    ("scenario", "expected"), [("write-1u", ["held", "held"]), ("read-1u", ["inconclusive", "held"])]
+    ("flags", "refused_until_s", "expected", "exit_code"),
+    [
+        ("", 2.5, ["inconclusive"], 11),
+        ("--probe 100ms", 2.5, ["broken"], 9),
+        ("--probe 100ms", 0, ["held"], 0),
+        ("--probe 2500ms", 0, ["inconclusive"], 11),
+    ],
 )
-async def test_a_time_without_polls_hides_no_downtime_from_a_load_that_writes(monkeypatch, scenario, expected):
-    line = f"--scenario {scenario} --duration 8 {limits('downtime.max<1s', 'downtime.max<30s')}"
-    assert states(await run_without_polls(monkeypatch, line, for_s=60, elections=0)) == expected
+async def test_a_run_that_only_reads_needs_a_probe_for_downtime(flags, refused_until_s, expected, exit_code):
+    line = f"--scenario read-1u --rate 10 --duration 4 {flags} {limits('downtime.max<1s')}"
+    ended = await run_on(constant(0.02), line, all_fail(0.5, refused_until_s, otherwise=0.02))
+    assert (states(ended), ended.exit_code) == (expected, exit_code)
+    (document,) = ended.document["scenarios"]
+    assert verdict_of(result_from(document)).exit_code == exit_code
+    assert ("--probe" in document["thresholds"][0]["why"]) == (exit_code == 11)
+
+
+@pytest.mark.parametrize(("faults", "of_reads"), [("", []), ("--faults 'kill leader @0.5s for 2s'", ["broken"])])
+async def test_a_limit_on_downtime_is_left_to_the_scenario_that_writes_unless_it_fails(faults, of_reads):
+    line = f"--json --no-cleanup --scenario read-1u,write-1u --rate 10 --duration 3 {limits('downtime.max<1s')}"
+    async with SimulatedCluster(outage_s=1.5) as cluster:
+        ended = await run_command(f"{line} {faults}", cluster)
+    found = {run["name"]: [limit["state"] for limit in run["thresholds"]] for run in ended.document["scenarios"]}
+    assert found == {"read-1u": of_reads, "write-1u": of_reads or ["held"]}
 
 
 async def test_an_election_that_has_not_ended_passes_no_limit_that_it_may_break():

@@ -9,6 +9,7 @@ A gap leaves this package as a `WriteWindow`, the form that events have. A run's
 
     write_stream        takes reports from any thread, and announces what has changed; `ack_history` counts them
     write_record        stores the writes in `slots`, and the polls and failures as `service_evidence`
+    write_pauses        finds the times without any write, which can hide downtime
     gaps                finds the gaps in the record, and decides which are downtime, compared with `usual_writes`
     gap_bounds          bounds a gap's start and end
     causes, parts       tell why no write was acknowledged; `part_lists` cuts and words the parts

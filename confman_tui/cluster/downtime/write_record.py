@@ -9,6 +9,7 @@ from operator import itemgetter, sub
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AckSummary, AttemptSummary, Slots, split_by_slot
+from confman_tui.cluster.downtime.write_pauses import WritePauses
 from confman_tui.core.periods import Period
 
 IDLE_S = 5.0
@@ -33,6 +34,7 @@ class WriteRecord:
         """When this program did not follow the cluster. Writes then fail or wait even if others are served."""
         self._attempts = Slots[AttemptSummary]()
         """The ended writes, except those acknowledged within a slot's time: such a write can't have waited in a gap."""
+        self._pauses = WritePauses()
         self._in_flight: set[float] = set()
         self._ended_before_start: set[float] = set()
         """The send times of writes whose end was reported first."""
@@ -61,6 +63,7 @@ class WriteRecord:
         waits = latencies if scheduled_times == sent_times else [*map(sub, times, scheduled_times)]
         for part in split_by_slot(times):
             count = part.stop - part.start
+            self._pauses.add_writes(min(sent_times[part]), times[part.stop - 1])
             self.acks.add(
                 AckSummary(acks[part.start], times[part.stop - 1], count, max(latencies[part]), max(waits[part]))
             )
@@ -70,6 +73,7 @@ class WriteRecord:
 
     def record_failure(self, sent_at: float, ended_at: float, node: str) -> None:
         self._attempts.add(AttemptSummary.of_write(sent_at, ended_at))
+        self._pauses.add_writes(sent_at, ended_at)
         self.evidence.record_failed_write(sent_at, node, ended_at)
         self.record_ends([sent_at])
 
@@ -104,6 +108,10 @@ class WriteRecord:
     def has_writes_in_flight(self, since: float, until: float) -> bool:
         """Return whether a write that was sent in this period has not ended yet."""
         return any(since < at < until for at in self._in_flight)
+
+    def pauses_between(self, since: float, until: float) -> list[Period]:
+        """Return the long times without a write within this period, however long ago it began."""
+        return self._pauses.between(since, until, min(self._in_flight, default=inf))
 
     def take_changed_since(self) -> float:
         """Return the earliest time about which something was recorded since the last call; infinite if nothing was."""

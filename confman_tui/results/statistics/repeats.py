@@ -32,7 +32,10 @@ _READ_CHECK_COUNT_FIELDS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
     *("read_your_writes_broken", "monotonic_broken", "wrong", "unobserved_s"),
 )
-_JOINED_FIELDS = ("elections", "returns", "membership_changes", "outages", "unobserved", "unobserved_writes_s")
+_JOINED_FIELDS = (
+    *("elections", "returns", "membership_changes", "outages"),
+    *("unobserved", "unobserved_writes_s", "write_pauses_s"),
+)
 """The fields in which the parent of repeats has the items of them all."""
 _Value = TypeVar("_Value")
 

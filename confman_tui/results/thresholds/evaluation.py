@@ -13,12 +13,14 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.unobserved import own_stalls_among
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
+from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.results import lower_bounds
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.bounds import as_lower_bound, check_value, threshold_result
@@ -39,6 +41,7 @@ _SEVERITY = {
     ThresholdState.UNKNOWN: 3,
     ThresholdState.FAILED: 4,
 }
+_NO_WRITES = "not measured without writes or a --probe interval"
 _REQUEST_NOUNS: dict[Selection, str] = {
     RequestGroup.READS: "read",
     RequestGroup.WRITES: "write",
@@ -137,6 +140,17 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     return check_value(threshold, value, _missing_value_reason(threshold, requests))
 
 
+def why_no_requests(threshold: Threshold, result: ScenarioResult) -> str:
+    """Return the reason if the run had none of the requests whose failures or name the threshold is about."""
+    selection = threshold.definition.selection
+    if isinstance(selection, NamedRequests):
+        return "" if selection.matching_rows(result.outcome.named) else f"there was no request named {selection}"
+    if threshold.definition.family is not MetricFamily.FAILURES:
+        return ""
+    requests = _FinishedRunStatistics(result, selection)
+    return "" if requests.ok + requests.failed else _missing_value_reason(threshold, requests)
+
+
 def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
     stall_s = result.outcome.client_stall_s if result.outcome.requests else None
     checked = check_value(threshold, stall_s, "client stall was not measured")
@@ -161,14 +175,23 @@ def check_elections(threshold: Threshold, elections: Sequence[Election], missed:
 
 
 def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
-    """Check the run's write downtime. An upper limit passes only if it holds at the top of each outage's interval."""
-    outcome = result.outcome
-    if result.watch is not None and result.watch.pace.probe_s == 0.0:
-        if outcome.named:  # a locustfile's writes are not recorded
-            return check_value(threshold, None, "--probe is off")
-        if outcome.writes_ok + outcome.writes_failed == 0:
-            return check_value(threshold, None, "no writes: the run only reads, and --probe is off")
-    outages = [outage for outage in result.outages if outage.latest_end > outcome.started]
+    """Check the run's write downtime, of which any time without writes can hide more."""
+    if not result.has_measured_downtime:
+        if not result.outcome.requests:
+            return check_value(threshold, None, "there was no request")
+        return replace(threshold_result(threshold, ThresholdState.INCONCLUSIVE, None, _NO_WRITES), lacks_writes=True)
+    outages = [outage for outage in result.outages if outage.latest_end > result.outcome.started]
+    checked = _check_outages(threshold, result, outages)
+    if checked.state not in (ThresholdState.PASSED, ThresholdState.FAILED) or not result.write_pauses_s:
+        return checked
+    possible_s = [*(outage.seconds for outage in outages), *result.unobserved_writes_s, *result.write_pauses_s]
+    why = f"nothing wrote for {seconds(max(result.write_pauses_s))} (see --probe)"
+    checked = as_lower_bound(threshold, checked, why, threshold_value(threshold, None, possible_s) or 0.0)
+    return replace(checked, lacks_writes=checked.state is ThresholdState.INCONCLUSIVE)
+
+
+def _check_outages(threshold: Threshold, result: ScenarioResult, outages: Sequence[Outage]) -> ThresholdOutcome:
+    """Check the measured downtime. An upper limit passes only if it holds at the top of each outage's interval."""
     checked = check_value(threshold, threshold_value(threshold, None, [outage.seconds for outage in outages]))
     longest_possible = [math.inf if outage.lasting else outage.seconds for outage in outages]
     highest = threshold_value(threshold, None, [*longest_possible, *result.unobserved_writes_s]) or 0.0
@@ -223,8 +246,10 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
     failed = requests.failed
     if threshold.request and not ok + failed and threshold.window_s is None:
         return None  # a mistyped name must not pass
+    if threshold.aggregation == "count" and threshold.definition.family is MetricFamily.FAILURES:
+        return float(failed) if ok + failed or threshold.window_s is not None else None
     if threshold.aggregation == "count":
-        return float(failed if threshold.definition.family is MetricFamily.FAILURES else ok)
+        return float(ok)
     if threshold.aggregation == "rate":
         return failed / (ok + failed) if ok + failed else None
     if threshold.aggregation == "rps":

@@ -92,6 +92,8 @@ class Threshold:
     """Whether the run ends as soon as the threshold fails."""
     request: str = ""
     """The locustfile request name to select; empty for all requests."""
+    is_optional: bool = False
+    """Whether this run leaves the threshold to other scenarios if it lacks the writes to check it."""
 
     def __str__(self) -> str:
         before = f"{self.scenario}: " if self.scenario is not None else ""

@@ -15,12 +15,12 @@ from confman_tui.results.thresholds.bounds import check_value, threshold_result
 from confman_tui.results.thresholds.evaluation import (
     check_against_result,
     threshold_value,
+    why_no_requests,
 )
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import (
     ELECTION_CAUSES,
     MetricFamily,
-    NamedRequests,
     Selection,
 )
 from confman_tui.results.thresholds.request_window import WINDOW_TOLERANCE_S, RequestWindow
@@ -96,6 +96,7 @@ class LiveThresholds:
         self._seconds = 0.0
         """Seconds of the measured window so far."""
         self._is_last_window_unchecked = False
+        self._lacks_writes = False
         self._max_send_delay_s = 0.0
         self._longest_client_stall_s = 0.0
         by_window: dict[tuple[Selection, int | None], list[Threshold]] = {}
@@ -111,16 +112,22 @@ class LiveThresholds:
 
     @property
     def current_results(self) -> tuple[ThresholdOutcome, ...]:
-        return tuple(tracker.latest_result for tracker in self._trackers)
+        return tuple(
+            tracker.latest_result
+            for tracker in self._trackers
+            if not (tracker.threshold.is_optional and tracker.latest_result.state is ThresholdState.PENDING)
+        )
 
     def add_sample(
-        self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
+        self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election], lacks_writes: bool = False
     ) -> tuple[ThresholdOutcome, ...]:
         """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
-        durations of write downtime so far in seconds, including an ongoing one."""
+        durations of write downtime so far in seconds, including an ongoing one. ``lacks_writes`` means that there was
+        a time without writes, so a limit on downtime can fail now, but pass only at the end."""
         if sample.warmup or sample.is_before_load:
             return ()
         self._seconds += sample.load_s
+        self._lacks_writes = lacks_writes
         self._max_send_delay_s = max(self._max_send_delay_s, sample.schedule_lag_s)
         self._longest_client_stall_s = max(self._longest_client_stall_s, sample.client_stall_s or 0.0)
         for window in self._request_windows.values():
@@ -160,15 +167,15 @@ class LiveThresholds:
         if self._is_last_window_unchecked:
             self.take_aborting_result()  # which ends the run's repeats and its series too
         self._is_last_window_unchecked = False
-        return tuple(self._final_result(tracker, result) for tracker in self._trackers)
+        finals = ((tracker.threshold, self._final_result(tracker, result)) for tracker in self._trackers)
+        return tuple(final for threshold, final in finals if not (threshold.is_optional and final.lacks_writes))
 
     # -- one threshold
 
     def _final_result(self, tracker: _ThresholdTracker, result: ScenarioResult) -> ThresholdOutcome:
         threshold = tracker.threshold
-        selection = threshold.definition.selection
-        if isinstance(selection, NamedRequests) and not selection.matching_rows(result.outcome.named):
-            final = check_value(threshold, None, f"there was no request named {selection}")
+        if why := why_no_requests(threshold, result):
+            final = check_value(threshold, None, why)
         elif threshold.window_s is None:
             final = check_against_result(threshold, result)
         else:
@@ -221,6 +228,9 @@ class LiveThresholds:
         )
         if threshold.definition.family is MetricFamily.CLIENT_STALL:
             value = self._longest_client_stall_s
+        may_miss_downtime = threshold.definition.family is MetricFamily.WRITE_DOWNTIME and self._lacks_writes
+        if may_miss_downtime and (not outages or threshold.passes(value or 0.0)):
+            return threshold_result(threshold, ThresholdState.PENDING)
         if value is None or not self._is_result_meaningful_yet(threshold, value):
             return threshold_result(threshold, ThresholdState.PENDING, value)
         return check_value(threshold, value)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse
 from confman_tui.results.thresholds.metrics import MetricFamily, RequestGroup, operation_kinds_of
 from confman_tui.results.thresholds.objective import applies_to_trials
 from confman_tui.settings import Rank, ResolvedSettings, Settings
-from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, builtin_names, name_with_users
+from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, Scenario, builtin_names, name_with_users
 from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
@@ -42,6 +43,8 @@ def validate_thresholds(resolved: ResolvedSettings) -> None:
         typed_for_capacity = settings.traits.searches_rate and origin.rank is Rank.FLAG
         if typed_for_capacity and not applies_to_trials(threshold, settings.scenario(chosen[0])):
             raise UsageError(f"{source}: a capacity search of {chosen[0]} has no results for '{threshold}'")
+        if typed_for_capacity and _lacks_writes_for(threshold, workload_of(settings, chosen[0]), settings.probe_s):
+            raise UsageError(f"{source}: a capacity search of {chosen[0]} needs a --probe interval for '{threshold}'")
         scenario = threshold.scenario
         if scenario is None:
             continue
@@ -79,22 +82,44 @@ def planned_scenarios(settings: Settings) -> tuple[str, ...]:
 
 
 def thresholds_for_run(
-    configured: Iterable[Threshold], scenario: str, users: int, workload: Workload, planned: Sequence[Workload]
+    configured: Iterable[Threshold],
+    scenario: str,
+    users: int,
+    workload: Workload,
+    planned: Sequence[Workload],
+    probe_s: float | None = None,
 ) -> tuple[Threshold, ...]:
     """Return the thresholds that apply to one run; ``planned`` are the workloads of all planned scenarios. A threshold
     that names no scenario is skipped if the workload does not produce its metric, unless no planned scenario does: then
-    each run reports the threshold as unknown."""
+    each run reports that it lacks the data. A limit on downtime is only made optional, because the probe of an incident
+    may still show that it fails."""
     own = {scenario, scenario if scenario == DRILL_NAME else name_with_users(scenario, users)}
-    return tuple(
-        threshold
-        for threshold in configured
-        if (
-            threshold.scenario in own
-            if threshold.scenario is not None
-            else _produces_metric(threshold, workload)
-            or not any(_produces_metric(threshold, other) for other in planned)
-        )
-    )
+    selected = []
+    for threshold in configured:
+        if threshold.scenario is not None:
+            if threshold.scenario in own:
+                selected.append(threshold)
+        elif _lacks_writes_for(threshold, workload, probe_s):
+            is_measured_elsewhere = any(not _lacks_writes_for(threshold, other, probe_s) for other in planned)
+            selected.append(replace(threshold, is_optional=is_measured_elsewhere))
+        elif _produces_metric(threshold, workload) or not any(_produces_metric(threshold, other) for other in planned):
+            selected.append(threshold)
+    return tuple(selected)
+
+
+def thresholds_for_search(settings: Settings, scenario: Scenario) -> list[Threshold]:
+    """Leave out the limits on downtime that the scenario can't measure, since each trial would be inconclusive."""
+    configured = configured_thresholds(settings)
+    return [limit for limit in configured if not _lacks_writes_for(limit, scenario.workload, settings.probe_s)]
+
+
+def _lacks_writes_for(threshold: Threshold, workload: Workload, probe_s: float | None) -> bool:
+    """Return whether the threshold is on write downtime, and neither the workload nor the probe writes all along."""
+    if threshold.definition.family is not MetricFamily.WRITE_DOWNTIME:
+        return False
+    if workload.locustfile:  # its own writes are not recorded, so it gets a probe unless that is off
+        return probe_s == 0
+    return not (workload.write_share or probe_s)
 
 
 def runnable_scenario_names(settings: Settings) -> tuple[str, ...]:

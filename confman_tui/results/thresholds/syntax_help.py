@@ -22,7 +22,8 @@ _INTRO_PARAGRAPHS = (
     f"[10s] checks a sliding window of ten seconds, once per second (1 to {MAX_WINDOW_S}); checking starts with "
     "the first full window, and the threshold fails if any window fails.",
     "A value that is only a lower bound, such as downtime that had not ended, can fail an upper limit but not pass "
-    "it: the exit code is then 11, unless something failed.",
+    "it: the exit code is then 11, unless something failed. Downtime is measured only while the load or --probe "
+    "writes.",
     "abort ends the run, its repeats and its series as soon as it fails; other scenarios continue. Averages, "
     f"percentiles and rates over the whole run are not checked in its first {SETTLING_TIME_S:g} s, "
     "and minimum counts only "

@@ -48,13 +48,18 @@ class ThresholdMonitor:
         ended = downtime.ended_since(self._warmup_ended_at)
         load_until = sample.stopped_at or sample.end
         downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, load_until, sample.end)
-        broken = live.add_sample(sample, downtimes_s, elections)
+        lacks_writes = self._lacks_writes(self._warmup_ended_at, load_until)
+        broken = live.add_sample(sample, downtimes_s, elections, lacks_writes)
         if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)
         if running and (ends := live.take_aborting_result()) is not None:
             self.abort_reason = threshold_failure_text(ends)
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.abort_reason))
             self._engine.stop_run()
+
+    def _lacks_writes(self, since: float, until: float) -> bool:
+        stream = self._monitor.recorder.stream
+        return (stream.last_started or 0.0) < since or bool(stream.record.pauses_between(since, until))
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
         return self._live_thresholds.final_results(result) if self._live_thresholds is not None else ()

@@ -17,7 +17,7 @@ from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, Bottlene
 from confman_tui.results.capacity import MAX_TRIALS, MAX_TRIALS_WITH_ELECTION, RESOLUTION, Capacity, TrialOutcome
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
 from confman_tui.results.thresholds.objective import CapacityObjective
-from confman_tui.results.thresholds.selection import configured_thresholds
+from confman_tui.results.thresholds.selection import thresholds_for_search
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
@@ -57,7 +57,6 @@ async def run_capacity_search(
     (finished trials are saved)."""
     refuse_writes(session.settings.read_only, (scenario_name,))
     scenario = session.settings.scenario(scenario_name)
-    configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
     chosen = replace(
         session.settings,
         command=CAPACITY,
@@ -66,6 +65,7 @@ async def run_capacity_search(
         step_s=step_s,
         max_rate=max_rate or session.settings.max_rate,
     )
+    configured = thresholds_for_search(chosen, scenario)
     search = _CapacitySearch(session, scenario, CapacityObjective.of(configured, scenario, step_s), chosen)
     session.stops.begin_activity()
     await search.prepare()

@@ -157,7 +157,12 @@ async def new_run(
     space = await cluster.dataset.quota.fetch() if plan.write_share else QuotaSpace()
     space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
     thresholds = thresholds_for_run(
-        configured_thresholds(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads
+        configured_thresholds(session.settings),
+        plan.scenario,
+        plan.users,
+        plan.workload,
+        session.chosen_workloads,
+        session.settings.probe_s,
     )
     objective = () if step is None else step.objective
     sample_stem = f"ab-{plan.scenario}" if session.is_sample and plan.scenario != DRILL_NAME else ""

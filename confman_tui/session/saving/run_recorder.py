@@ -377,6 +377,7 @@ class ScenarioRun:
             longest_failure_s=self.failures.longest_s or None,
             strict_reads=self.settings.check_reads == "strict",
             caveat=self._quota_stop_reason,
+            write_pauses_s=self._write_pauses_s(outcome),
         )
         result = self._with_facts_of_cluster(result, began)
         result = with_what_gaps_can_hide(
@@ -387,6 +388,15 @@ class ScenarioRun:
             self._cluster.incidents.current_election(),
         )
         return replace(result, thresholds=self._thresholds.final_results(result))
+
+    def _write_pauses_s(self, outcome: RunOutcome) -> tuple[float, ...]:
+        """Leave out the pauses within an outage, such as a user's back-off."""
+        pauses = self._monitor.recorder.stream.record.pauses_between(outcome.started, outcome.stopped_at)
+        return tuple(
+            round(end - start, 3)
+            for start, end in pauses
+            if not any(outage.start <= start and end <= outage.latest_end for outage in self.outages)
+        )
 
     def _trend_unless_disturbed(self, outcome: RunOutcome) -> Trend | None:
         if self.faults.cycles or any(outage.lasting for outage in self.outages):

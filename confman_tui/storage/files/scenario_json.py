@@ -137,7 +137,7 @@ def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
         "stall_unfinished": result.outcome.stall_unfinished,
-        **copied_fields(result, "missed_elections", "unobserved_writes_s"),
+        **copied_fields(result, "missed_elections", "unobserved_writes_s", "write_pauses_s"),
         "lower_bounds": list(lower_bounds_in(result)),
         "faults": to_json(result.faults),
         "elections": [election_document(election, names=NodeNames(result.node_names)) for election in result.elections],

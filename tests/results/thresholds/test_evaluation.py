@@ -170,13 +170,33 @@ def test_zero_stale_reads_needs_enough_reads():
     assert judged("reads.stale.max<400ms", few).state is ThresholdState.FAILED
 
 
-def test_no_outage_is_zero_unless_there_were_no_writes():
-    calm = replace(RESULT, elections=(), outages=())
-    assert judged("unavailable.max<5s", calm).value == 0.0
-    reads = result_samples.run(100.0)
-    assert judged("unavailable.max<5s", reads).state is ThresholdState.PASSED
-    blind = replace(reads, watch=MonitoringLoad(MonitoringIntervals(probe_s=0.0)))
-    assert judged("unavailable.max<5s", blind).state is ThresholdState.UNKNOWN
+@pytest.mark.parametrize(
+    ("probe_s", "probe_writes", "value"), [(None, 0, None), (None, 40, None), (0.0, 0, None), (0.1, 80, 0.0)]
+)
+def test_no_outage_is_zero_only_if_something_wrote_all_along(probe_s, probe_writes, value):
+    assert judged("unavailable.max<5s", replace(RESULT, elections=(), outages=())).value == 0.0
+    watch = MonitoringLoad(MonitoringIntervals(probe_s=probe_s), probe_writes=probe_writes)
+    checked = judged("unavailable.max<5s", replace(result_samples.run(100.0), watch=watch))
+    assert checked.value == value
+    assert checked.state is (ThresholdState.INCONCLUSIVE if value is None else ThresholdState.PASSED)
+
+
+@pytest.mark.parametrize(
+    ("text", "state"),
+    [
+        ("downtime.max<1s", ThresholdState.FAILED),
+        ("downtime.max<3s", ThresholdState.INCONCLUSIVE),
+        ("downtime.count<=1", ThresholdState.INCONCLUSIVE),
+        ("downtime.max<5s", ThresholdState.PASSED),
+    ],
+)
+def test_a_pause_of_the_writes_can_hide_downtime_of_its_length(text, state):
+    assert judged(text, replace(RESULT, write_pauses_s=(4.0,))).state is state
+
+
+def test_no_write_failed_is_no_result_of_a_run_that_sent_none():
+    assert judged("write.failures.count==0", result_samples.run(100.0)).state is ThresholdState.UNKNOWN
+    assert judged("read.failures.count==0", result_samples.run(100.0)).state is ThresholdState.PASSED
 
 
 def test_each_failed_threshold_is_its_own_reason():
@@ -207,6 +227,7 @@ def test_table_and_json_hold_them_and_old_files_load():
         "aborted": False,
         "is_lower_bound": False,
         "with_timeouts": None,
+        "lacks_writes": False,
     }
     assert [one.state for one in result_from(document).thresholds] == [one.state for one in ended]
     del document["thresholds"]

@@ -69,6 +69,14 @@ class Run:
         return [one.state for one in self.live.current_results]
 
 
+def test_downtime_does_not_pass_while_nothing_writes():
+    live = LiveThresholds([parse("downtime.max<1s"), replace(parse("downtime.max<2s"), is_optional=True)])
+    live.add_sample(second(0, (), [100], 0), (), (), lacks_writes=True)
+    assert [result.state for result in live.current_results] == [OPEN]
+    live.add_sample(second(1, (), [100], 0), [2.5], (), lacks_writes=True)
+    assert [result.state for result in live.current_results] == [BROKEN, BROKEN]
+
+
 def test_the_example_in_the_packages_docstring():
     run = Run("write.avg<50ms", "write.avg[2s]<50ms")
     states = [run.second([latency_ms * 1000]) for latency_ms in (10, 10, 150, 10, 10)]

@@ -45,7 +45,7 @@ _KEYS = {
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
         " unobserved node_names longest_failure_s node_times parts caveat error_causes reproduce node_data left_out_s"
         " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
-        " stall_unfinished missed_elections unobserved_writes_s lower_bounds"
+        " stall_unfinished missed_elections unobserved_writes_s write_pauses_s lower_bounds"
         " reads_failed writes_failed is_trial recorded_findings named_histograms file_error task_errors shape_users"
         " locustfile_exit_code locust_exit_code errors_accepted reset_ignored poll_timeout_s"
     ),
@@ -105,7 +105,7 @@ _KEYS = {
     "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
     "troubles": "code text word bottleneck",
-    "thresholds": "expression state unit limit value why aborted is_lower_bound with_timeouts",
+    "thresholds": "expression state unit limit value why aborted is_lower_bound with_timeouts lacks_writes",
     "cluster": "nodes leader term",
     "histograms": "all reads writes uncorrected",
 }
