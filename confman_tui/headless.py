@@ -241,7 +241,18 @@ def _measurement_output(session: Session) -> CommandOutput | None:
         lambda: command_pages(session.result) if session.result.parts else [],
         runs or session.result.runs,
         verbose=settings.verbose,
+        comparison=lambda: _comparison_with_previous_suite(session),
     )
+
+
+def _comparison_with_previous_suite(session: Session) -> ResultPage | None:
+    scenarios = session.result.scenarios
+    if len(scenarios) < 2 or not any(result.comparison for result in scenarios):
+        return None
+    from confman_tui.presentation.commands.compared_suites import overview_of_last_suite
+    from confman_tui.storage.runs.run_store import RunStore
+
+    return overview_of_last_suite(RunStore(session.settings.output_dir), {run.run_id for run in session.result.runs})
 
 
 def run_headless(

@@ -32,9 +32,16 @@ class CommandOutput(NamedTuple):
         runs: Sequence[ScenarioResult] = (),
         *,
         verbose: bool = False,
+        comparison: Callable[[], ResultPage | None] = lambda: None,
     ) -> CommandOutput:
+        """Only a terminal gets the ``comparison`` with the previous suite: scripts expect each scenario's row once."""
+
         def text(terminal: Terminal | None = None) -> str:
-            return _render(pages(), terminal) if verbose else brief_text(pages(), "--verbose", terminal)
+            shown = pages()
+            summary = _render(shown, terminal) if verbose else brief_text(shown, "--verbose", terminal)
+            if terminal is None or not shown or (compared := comparison()) is None:
+                return summary
+            return with_verdict_in_view(_with_comparison(summary, shown[0], compared, terminal), shown[0], terminal)
 
         return cls(document, text, runs, text)
 
@@ -53,14 +60,18 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
 
 
 def session_text(page: ResultPage, details_in: str, terminal: Terminal, comparison: ResultPage | None = None) -> str:
-    """Render a session's page. The ``comparison`` of its last suite comes first, unless the session has failed."""
-    pages = [page.brief(details_in)]
+    """Render a session's page, with the ``comparison`` of its last suite."""
+    text = _render([page.brief(details_in)], terminal)
     if comparison is not None:
-        pages.insert(1 if page.head.badge.tone == "bad" else 0, comparison)
-    text = _render(pages, terminal)
-    if comparison is not None:
-        text = with_verdict_in_view(text, comparison, terminal)
+        text = _with_comparison(text, page, comparison, terminal)
     return with_verdict_in_view(text, page, terminal)
+
+
+def _with_comparison(summary: str, page: ResultPage, comparison: ResultPage, terminal: Terminal) -> str:
+    """Put the comparison before the page's summary, unless the page has failed."""
+    compared = _render([comparison], terminal)
+    texts = (summary, compared) if page.head.badge.tone == "bad" else (compared, summary)
+    return with_verdict_in_view("\n\n".join(texts), comparison, terminal)
 
 
 def with_verdict_in_view(text: str, page: ResultPage, terminal: Terminal) -> str:

@@ -276,6 +276,20 @@ async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, ca
     assert answer == f"{second[1].comparison.answer} in write-10u"
 
 
+async def test_a_headless_suite_begins_with_its_comparison_only_on_a_terminal(monkeypatch):
+    flags = "--duration 1 --scenario write-1u --scenario read-1u"
+    async with SimulatedCluster() as cluster:
+        await run_command(flags, cluster)
+        cluster.begin_anew(None)
+        in_pipe = (await run_command(flags, cluster)).stdout
+        cluster.begin_anew(None)
+        monkeypatch.setattr("confman_tui.session.line_printer.terminal_of", lambda stream: PLAIN)
+        on_terminal = (await run_command(flags, cluster)).stdout
+    assert in_pipe.startswith("passed")
+    assert in_pipe.count("\nread-1u ") == 1
+    assert re.match(r"(?s)[^✓]*\nread-1u +[\d,.]+→.*\nsuites: .*\n✓ passed", on_terminal), on_terminal
+
+
 async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, capsys):
     async with SimulatedCluster() as cluster:
         for flags in ("--label first", "--label second", "--users 2 --payload 2KB"):
