@@ -85,6 +85,8 @@ class NodeStatus:
     """Why the node takes no requests, such as ``sealed``."""
     cluster_id: str = ""
     """The same on all nodes of one cluster, and on no other node."""
+    last_log_index: int | None = None
+    """With ``commit_index``, it shows entries that wait for their commit."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -22,6 +22,9 @@ from confman_tui.history.statement import NodeCondition, Quote, SavedStatement, 
 CHECK = "end state"
 NODES_CHECK = "nodes"
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
+_TOLD_EVEN_IF_LASTING = (Problem.LINK_DOWN, Problem.NO_COMMITS)
+_TOLD_ONCE_ENDED = (Problem.MEMBER_STALLED, Problem.NOT_SERVING)
+"""While these last, `member_problems` names their members."""
 
 
 class NodeDown(NodeCondition, frozen=True):
@@ -116,8 +119,8 @@ def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: fl
 
 
 def gray_failures(record: HealthRecord) -> Iterator[Statement]:
-    """Yield a statement for each broken link, each member that stopped serving but recovered, and each
-    member that refused its polls, so that an election may have been missed."""
+    """Yield a statement for each broken link, a time without commits, each member that stopped serving but
+    recovered, and each member that refused its polls, so that an election may have been missed."""
     for seen in record.seen:
         kind = seen.finding.kind
         text = seen.finding.past_text + ("" if seen.active else ", since cleared")
@@ -125,7 +128,7 @@ def gray_failures(record: HealthRecord) -> Iterator[Statement]:
             yield Quote(text, Reason("serving not checked"))
         elif kind is Problem.NOT_OBSERVED and seen.finding.members:
             yield Quote(text, Reason.POLLS_REFUSED)
-        elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
+        elif kind in _TOLD_EVEN_IF_LASTING or (not seen.active and kind in _TOLD_ONCE_ENDED):
             yield Quote(text, Reason(kind.label))
 
 

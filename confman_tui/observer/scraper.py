@@ -98,7 +98,7 @@ class _NodeScraper:
         if len(self._health_by_member) > MAX_MEMBERS:
             self._health_by_member.clear()
         reader = self._health_by_member.setdefault(member_id, HealthReader(self._metrics))
-        health = reader.read(body, totals.timing("flushes"), ended)
+        health = reader.read(body, totals.timing("flushes"), ended, ended - began)
         return NodeScrape(
             self.node,
             ended,

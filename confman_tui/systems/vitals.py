@@ -29,6 +29,11 @@ class Vitals:
     alarms: tuple[Alarm, ...] | None = None
     revision: int | None = None
     """The data's revision, which must be equal on members with the same applied index."""
+    last_log_index: int | None = None
+
+    @property
+    def has_uncommitted_entries(self) -> bool:
+        return self.commit_index is not None and (self.last_log_index or 0) > self.commit_index
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +50,14 @@ class HealthSeries:
     """Advice on how to enable metrics, keyed by the HTTP status with which the node refuses them."""
     member: str = ""
     """The series that has the responding member's ID in the label ``server_id``."""
+    applies: str = ""
+    """A counter of applied entries, for a system whose status has no applied index."""
+    appends: str = ""
+    """A counter of the entries that were appended to the node's log."""
+    pending: str = ""
+    """A gauge of the writes that wait on the node."""
+    failed_proposals: str = ""
+    """A counter of the writes that have stopped waiting without a commit."""
 
 
 @dataclass(frozen=True, slots=True)

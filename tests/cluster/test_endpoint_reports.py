@@ -3,9 +3,11 @@
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics
+from confman_tui.cluster.health.commit_counter import CommitCounter
+from confman_tui.cluster.health.log_progress import STALLED_S, LeadersLog
 from confman_tui.cluster.health.model import MemberHealth, Role
 from confman_tui.cluster.health.peer_links import with_links
-from confman_tui.cluster.health.reports import STALLED_S, CommitCounter, EndpointReports, LocalReads
+from confman_tui.cluster.health.reports import EndpointReports, LocalReads
 from confman_tui.cluster.states import MemberCheck
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.vitals import Vitals
@@ -64,7 +66,7 @@ def test_a_stall_counts_from_when_there_was_something_to_apply(leader_ahead_for_
     reports = EndpointReports()
     for at in (50.0, NOW):
         reports.record_poll(poll_of(0, Vitals(applied_index=10), at))
-    assert reports.progresses(commits) is progresses
+    assert reports.progress.assess(LeadersLog(commits), NOW).progresses is progresses
 
 
 @pytest.mark.parametrize(

@@ -51,12 +51,12 @@ def health_of(log):
 @pytest.mark.parametrize(
     ("members", "voters", "endpoints", "safe", "headline"),
     [
-        (3, 3, 3, [A, B, C], "healthy: 3 of 3 voters up, tolerates 1 more failure"),
+        (3, 3, 3, [A, B, C], "healthy: 3 of 3 voters up, tolerates at most 1 more failure"),
         (3, 1, 3, [B, C], "healthy: 1 of 1 voters up, tolerates 0 more failures"),
         (3, 2, 3, [], "healthy: 2 of 2 voters up, tolerates 0 more failures"),
         (5, 5, 3, [], "healthy: 3 of 5 voters up, 2 not observed, tolerates at most 2 more failures"),
         (4, 3, 3, [], "healthy: at least 2 of 3 voters up, 1 not observed, tolerates at most 1 more failure"),
-        (5, 3, 5, list(URLS[:5]), "healthy: 3 of 3 voters up, tolerates 1 more failure"),
+        (5, 3, 5, list(URLS[:5]), "healthy: 3 of 3 voters up, tolerates at most 1 more failure"),
         (1, 1, 3, [B, C], "healthy: 1 of 1 voters up, tolerates 0 more failures"),
     ],
 )

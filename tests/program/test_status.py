@@ -13,7 +13,7 @@ def test_it_prints_only_what_confman_reports_and_saves_nothing(tmp_path):
     done = run(["status", "--demo", "--demo-ports", "auto"], tmp_path)
     assert (done.returncode, done.stderr) == (0, "")
     headline, _, heading, *rows, _, unchecked = done.stdout.splitlines()
-    assert headline == "healthy: 3 of 3 voters up, tolerates 1 more failure"
+    assert headline == "healthy: 3 of 3 voters up, tolerates at most 1 more failure"
     assert heading.split() == ["member", "endpoint", "role", "checks", "term", "latency"]
     assert sorted(row.split()[2] for row in rows) == ["follower", "follower", "leader"]
     assert unchecked.startswith("info: not checked: replication progress; links between members; cluster size")

@@ -105,6 +105,17 @@ class HealthMetrics(msgspec.Struct, frozen=True):
     """IDs of the members that the node is connected to."""
     fsync_period_s: float | None = None
     """The seconds that `fsync_p99_ms` covers; 0 for the whole time since the node started, and None if unknown."""
+    applies: int | None = None
+    """This and the next three are the values of the `HealthSeries` of the same names."""
+    appends: int | None = None
+    pending: int | None = None
+    failed_proposals: int | None = None
+    scrape_s: float = 0.0
+    """How long the scrape took: the values are of some moment within that time."""
+
+    @property
+    def has_log_counters(self) -> bool:
+        return self.applies is not None or self.pending is not None
 
 
 @dataclass(frozen=True, slots=True)

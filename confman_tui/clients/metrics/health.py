@@ -14,6 +14,7 @@ from confman_tui.clients.metrics.activity import HealthMetrics
 from confman_tui.clients.metrics.exposition import MAX_COUNT, MAX_LINES
 from confman_tui.clients.metrics.totals import Histogram
 from confman_tui.systems.interface import Metrics
+from confman_tui.systems.vitals import HealthSeries
 
 FSYNC_WINDOW_S: Final = 60.0
 MIN_FSYNCS: Final = 20
@@ -29,7 +30,7 @@ class HealthReader:
         self._metrics = metrics
         self._recent_fsync_histograms: deque[tuple[float, Histogram]] = deque()
 
-    def read(self, body: bytes, fsyncs: Histogram, at: float) -> HealthMetrics:
+    def read(self, body: bytes, fsyncs: Histogram, at: float, scrape_s: float = 0.0) -> HealthMetrics:
         """Return a scrape's health data. ``fsyncs`` is the cumulative histogram in ``body``, scraped at ``at``."""
         window, series = self._recent_fsync_histograms, self._metrics.health
         if window and fsyncs.count < window[-1][1].count:
@@ -55,6 +56,11 @@ class HealthReader:
             quota_bytes=_first_sample_value(body, series.quota),
             commits=_first_sample_value(body, series.commits),
             live_peers=tuple(peer[1].decode() for peer, active in peers if peer and active) if peers else None,
+            applies=_applied_entries(body, series),
+            appends=_sum_of_samples(body, series.appends),
+            pending=_sum_of_samples(body, series.pending),
+            failed_proposals=_sum_of_samples(body, series.failed_proposals),
+            scrape_s=scrape_s,
         )
 
 
@@ -76,6 +82,20 @@ def p99_between(before: Histogram, after: Histogram) -> float | None:
             return lower + (upper - lower) * (rank - below) / (count - below)
         lower, below = upper, count
     return lower
+
+
+def _applied_entries(body: bytes, series: HealthSeries) -> int | None:
+    """Return the count of applied entries. Without that series, a system's counter of commits stands for it, and is
+    zero if it is missing too: a counter appears with its first event."""
+    applies = _sum_of_samples(body, series.applies)
+    if applies is None and series.commits:
+        return _first_sample_value(body, series.commits) or 0
+    return applies
+
+
+def _sum_of_samples(body: bytes, name: str) -> int | None:
+    values = [int(value) for _, value in _samples(body, name)]
+    return sum(values) if values else None
 
 
 def _first_sample_value(body: bytes, name: str) -> int | None:

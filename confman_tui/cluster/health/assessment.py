@@ -42,12 +42,14 @@ def assess(
     counted_voters: int | None = None,
     unlisted_leader: HealthFinding | None = None,
     lost_quorum: HealthFinding | None = None,
+    nothing_commits: HealthFinding | None = None,
 ) -> ClusterHealth:
     """Return the cluster's health from the evidence about all members, including those that are not polled.
     ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
     Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs.
     ``unlisted_leader`` says that a member without an endpoint may lead; only a known lack of quorum outweighs it.
-    ``lost_quorum`` says that there is no quorum, for a cluster whose voters are unknown."""
+    ``lost_quorum`` says that there is no quorum, for a cluster whose voters are unknown. ``nothing_commits`` is the
+    outage unless another one explains it."""
     known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
     failures = list(contradictions)
     outage = _outage_finding(known, has_leader, may_serve)
@@ -58,6 +60,8 @@ def assess(
         outage = lost_quorum
     if outage is not None:
         failures.append(outage)
+    elif nothing_commits is not None:
+        failures.append(nothing_commits)
     follows_unlisted = unlisted_leader is not None and any(member.role is Role.FOLLOWER for member in members)
     findings = [
         *failures,
@@ -69,11 +73,12 @@ def assess(
     if failures or not has_leader:
         return replace(known, findings=tuple(findings))
     non_voters = known.unidentified_non_voters
+    catching_up = [member.name for member in members if member.evidence.catching_up]
     return replace(
         known,
         findings=tuple(findings),
         tolerates=0 if known.size_unknown else max(0, failure_tolerance(members, non_voters=non_voters)),
-        tolerates_at_most=max(0, failure_tolerance(members, optimistic=True, non_voters=non_voters)),
+        tolerates_at_most=max(0, failure_tolerance(members, catching_up, optimistic=True, non_voters=non_voters)),
     )
 
 
@@ -133,6 +138,8 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
     if (no_quorum := _no_quorum_finding(health, voters, quorum)) is not None:
         return no_quorum
     spare_voters = sum(map(_may_replicate, voters)) - quorum
+    if all(_may_replicate(voter) or _only_fails_to_apply(voter) for voter in voters):
+        spare_voters = max(0, spare_voters)  # the leader has committed, so a majority stores what it does not apply
     if failing := _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1):
         return _not_serving_finding(failing)
     if spare_voters < 0 or not (has_leader or _may_hide_leader(voters, quorum)):
@@ -144,6 +151,12 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
 def _may_replicate(voter: MemberHealth) -> bool:
     # A voter that accepts no new connection still replicates over its old ones.
     return voter.works is not False or bool(voter.evidence.connect_error)
+
+
+def _only_fails_to_apply(voter: MemberHealth) -> bool:
+    evidence = voter.evidence
+    is_served = evidence.serves is not False and not evidence.leader_contact_error
+    return voter.role is Role.FOLLOWER and evidence.progresses is False and is_served
 
 
 def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], quorum: int) -> HealthFinding | None:
@@ -212,7 +225,12 @@ def _stalled_finding(member: MemberHealth) -> HealthFinding:
     error = member.evidence.read_error if member.evidence.serves is False else ""
     advice = as_sentence(member.evidence.read_advice) if error else ""
     return of_members.MemberStalled(
-        members=(member.name,), condition=member.problem_text, read_error=error, system_advice=advice
+        members=(member.name,),
+        severity=Severity.WARNING if member.role is Role.LEARNER else Severity.DEGRADED,
+        condition=member.problem_text,
+        read_error=error,
+        may_be_restoring=member.evidence.may_be_restoring,
+        system_advice=advice,
     )
 
 

@@ -11,6 +11,7 @@ from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.health.findings.of_members import NotReadyBehindBalancer
 from confman_tui.cluster.health.findings.of_unobserved import EndpointIsBalancer
+from confman_tui.cluster.health.log_progress import LeadersLog, Progress
 from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
     HealthFinding,
@@ -19,7 +20,7 @@ from confman_tui.cluster.health.model import (
     Role,
     as_sentence,
 )
-from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
@@ -99,20 +100,21 @@ def balancer_finding(url: str) -> HealthFinding:
 
 
 def health_through_balancer(
-    member: MemberHealth, reports: EndpointReports, view: ClusterView, commits: CommitCounter
+    member: MemberHealth, reports: EndpointReports, view: ClusterView, leaders_log: LeadersLog
 ) -> MemberHealth:
-    """Return the health of a member without its own endpoint, updated with its responses through a balancer.
-    ``commits`` follows the leader's commit index."""
+    """Return the health of a member without its own endpoint, updated with its responses through a balancer."""
     poll = reports.poll
     vitals = reports.vitals
     applied = reports.vitals.applied_index
     assert poll is not None
     role = member.role if member.role in (Role.LEADER, Role.LEARNER) else Role.FOLLOWER
-    observable = {"responds": True, "serves": role is not Role.LEARNER, "progresses": applied is not None}
+    progress = reports.progress.assess(leaders_log, view.at)
+    observable = {"responds": True, "serves": role is not Role.LEARNER, "progresses": progress.is_observed}
     evidence = MemberEvidence(
         responds=True,
         serves=member.evidence.serves or reports.serves(view.at, view.leader_since or -inf),
-        progresses=reports.progresses(commits),
+        progresses=progress.progresses,
+        catching_up=progress is Progress.CATCHING_UP,
         unobservable=tuple(sign for sign in HEALTH_SIGNALS if not observable.get(sign)),
     )
     return replace(
@@ -121,7 +123,7 @@ def health_through_balancer(
         error="" if poll.ready else "it knows no leader",
         version=vitals.version,
         term=poll.term,
-        lag_entries=None if applied is None else commits.lag_of(applied, reports.vitals_at),
+        lag_entries=None if applied is None else leaders_log.commits.lag_of(applied, reports.vitals_at),
         db_bytes=vitals.db_bytes,
         db_in_use_bytes=vitals.db_in_use_bytes,
         quota_bytes=vitals.quota_bytes or reports.metrics.quota_bytes,

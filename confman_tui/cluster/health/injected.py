@@ -12,7 +12,7 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.settings.faults.kinds import FaultKind
 
 _OF_A_MEMBER = (Problem.MEMBER_NOT_READY, Problem.MEMBER_STALLED, Problem.LAG, Problem.LINK_DOWN)
-_OF_THE_CLUSTER = (Problem.NO_LEADER, Problem.NOT_SERVING)
+_OF_THE_CLUSTER = (Problem.NO_LEADER, Problem.NOT_SERVING, Problem.NO_COMMITS)
 _OF_MEMBERS_DOWN = (Problem.NO_QUORUM, Problem.UNREACHABLE)
 
 

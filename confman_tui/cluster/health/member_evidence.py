@@ -13,8 +13,9 @@ import msgspec
 
 from confman_tui.clients.metrics.activity import HealthMetrics
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, health_through_balancer
+from confman_tui.cluster.health.log_progress import LeadersLog, Progress
 from confman_tui.cluster.health.model import HEALTH_SIGNALS, MemberEvidence, MemberHealth, Role
-from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.membership import RaftMember
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.core.silence import MAX_EVIDENCE_AGE_S
@@ -46,7 +47,7 @@ class MemberAssessor(msgspec.Struct, frozen=True):
     view: ClusterView
     reports: Mapping[str, EndpointReports]
     """By endpoint."""
-    leaders_commits: CommitCounter
+    leaders_log: LeadersLog
     alarms: Sequence[Alarm]
     balanced_members: BalancedMembers
     has_linearizable_checks: bool
@@ -96,15 +97,24 @@ class MemberAssessor(msgspec.Struct, frozen=True):
         unobservable = []
         if standing.role is Role.LEARNER or not reports.can_check_reads(self.has_linearizable_checks):
             unobservable.append("serves")
-        if reports.vitals.applied_index is None:
+        progress = reports.progress.assess(self.leaders_log, self.view.at)
+        if not progress.is_observed:
             unobservable.append("progresses")
+        if node.state in NO_RESPONSE_STATES:
+            progress = Progress.NOT_CHECKED
+        follows = standing.role is not Role.LEADER
+        may_have_returned = follows and not (reports.progress.has_moved and self.leaders_log.allows_catching_up)
         serves = None
         if standing.responds:
             serves = reports.serves_clients(self.view.at, self.view.leader_since or -inf, self.has_linearizable_checks)
+        if progress is Progress.CATCHING_UP and follows and not reports.new_connections.error:
+            serves = serves or None  # its reads wait for the log
         return MemberEvidence(
             responds=standing.responds,
             serves=serves,
-            progresses=None if node.state in NO_RESPONSE_STATES else reports.progresses(self.leaders_commits),
+            progresses=progress.progresses,
+            catching_up=progress is Progress.CATCHING_UP,
+            may_be_restoring=progress is Progress.STALLED and may_have_returned,
             unobservable=tuple(unobservable),
             lacks_credentials=reports.check.lacks_credentials,
             reads_elsewhere=not reports.check.offered,
@@ -124,7 +134,7 @@ class MemberAssessor(msgspec.Struct, frozen=True):
             health,
             version=vitals.version,
             term=None if health.role is Role.PROXY else node.term,
-            lag_entries=None if applied is None else self.leaders_commits.lag_of(applied, reports.vitals_at),
+            lag_entries=None if applied is None else self.leaders_log.commits.lag_of(applied, reports.vitals_at),
             db_bytes=vitals.db_bytes,
             db_in_use_bytes=vitals.db_in_use_bytes,
             quota_bytes=vitals.quota_bytes or reports.metrics.quota_bytes,
@@ -154,7 +164,7 @@ class MemberAssessor(msgspec.Struct, frozen=True):
             health = replace(health, role=Role.LEARNER)
         behind_balancer = self.balanced_members.recent(view.membership, view.at)
         if member in behind_balancer:
-            return health_through_balancer(health, behind_balancer[member], view, self.leaders_commits)
+            return health_through_balancer(health, behind_balancer[member], view, self.leaders_log)
         return health
 
     def _is_unlisted_leader(self, member: RaftMember) -> bool:

@@ -52,7 +52,7 @@ class MemberEvidence:
     serves: bool | None = None
     """Whether a request through the member succeeded: a linearizable one, if the system has them."""
     progresses: bool | None = None
-    """Whether its applied index follows the leader's commit index."""
+    """Whether it applies what the leader commits."""
     connected: bool | None = None
     """Whether it has a link to each other voter that is not down."""
     agrees: bool | None = None
@@ -83,6 +83,11 @@ class MemberEvidence:
     """How new connections to the member fail, while it responds over old ones. It then does not count as serving."""
     leader_contact_error: str = field(default="", kw_only=True)
     """Why the leader can't reach the member, which then does not count as progressing."""
+    catching_up: bool = field(default=False, kw_only=True)
+    """Whether it has just returned, and stands still while the leader commits. It is not stalled yet, but does not
+    count towards the failure tolerance."""
+    may_be_restoring: bool = field(default=False, kw_only=True)
+    """Whether it is stalled, and may have returned unseen, so that a snapshot may explain the stall."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,6 +153,8 @@ class MemberHealth:
             return f"out of the leader's reach ({evidence.leader_contact_error})"
         if failed := [text for sign, text in labels.items() if getattr(evidence, sign) is False]:
             return f"not {' and not '.join(failed)}"
+        if evidence.catching_up:
+            return "catching up"
         unknown = [labels[sign] for sign in labels if not (getattr(evidence, sign) or sign in evidence.unobservable)]
         return "" if self.works else f"not observed to be {' and '.join(unknown) or 'working'}"
 
@@ -227,6 +234,12 @@ class ClusterHealth:
             member.voter and member.works and (member.evidence.lacks_credentials or member.evidence.reads_elsewhere)
             for member in self.members
         )
+
+    @property
+    def progress_not_checked(self) -> bool:
+        """Whether a follower counts towards the failure tolerance without having been seen to apply the log."""
+        followers = (member for member in self.members if member.voter and member.role is not Role.LEADER)
+        return any(member.works and not member.evidence.progresses for member in followers)
 
     @property
     def size_assumed(self) -> bool:

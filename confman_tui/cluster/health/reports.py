@@ -2,57 +2,18 @@
 
 from __future__ import annotations
 
-from collections import deque
 from math import inf
-from typing import Final
 
 import msgspec
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.poll_kind import ConnectionCheck
+from confman_tui.cluster.health.commit_counter import CommitCounter
+from confman_tui.cluster.health.log_progress import LogProgress
+from confman_tui.cluster.health.waiting_writes import WaitingWrites
 from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.vitals import Vitals
-
-STALLED_S: Final = 4.0
-"""A lagging member that applies nothing for this long counts as stalled."""
-
-MIN_COMMIT_RATE_PERIOD_S: Final = 0.9
-SAME_ROUND_S: Final = 0.015
-"""Polls this close together count as simultaneous."""
-_MAX_COMMIT_READINGS: Final = 256
-
-
-class CommitCounter:
-    """Commit rate and replication lag, from counts that the members report at different moments."""
-
-    def __init__(self) -> None:
-        self._readings: deque[tuple[float, int]] = deque(maxlen=_MAX_COMMIT_READINGS)
-
-    def add(self, at: float, count: int) -> None:
-        """Add the member's commit count at time ``at``. A lower count than before means that the member restarted."""
-        if self._readings and count < self._readings[-1][1]:
-            self._readings.clear()
-        self._readings.append((at, count))
-
-    def rate(self) -> float | None:
-        """Return the commits per second up to the latest reading."""
-        for at, count in reversed(self._readings):
-            latest_at, latest = self._readings[-1]
-            if latest_at - at >= MIN_COMMIT_RATE_PERIOD_S:
-                return (latest - count) / (latest_at - at)
-        return None
-
-    def first_exceeded_at(self, index: int) -> float:
-        """Return the time of the earliest reading above this index; infinite if there is none."""
-        return next((at for at, count in self._readings if count > index), inf)
-
-    def lag_of(self, applied_index: int, read_at: float) -> int | None:
-        """Return how many entries a member was behind at ``read_at``. Entries committed later don't count."""
-        for at, count in reversed(self._readings):
-            if at <= read_at + SAME_ROUND_S or count <= applied_index:
-                return max(0, count - applied_index)
-        return None
 
 
 class LocalReads(msgspec.Struct):
@@ -112,6 +73,10 @@ class EndpointReports(msgspec.Struct):
     voters_commit_index: int | None = None
     """The first commit index that the node reported together with its current list of voters."""
     commits: CommitCounter = msgspec.field(default_factory=CommitCounter)
+    applies: CommitCounter = msgspec.field(default_factory=CommitCounter)
+    """The scraped counts of applied entries."""
+    progress: LogProgress = msgspec.field(default_factory=LogProgress)
+    waiting_writes: WaitingWrites = msgspec.field(default_factory=WaitingWrites)
 
     def record_poll(self, poll: Poll) -> None:
         previous = self.poll
@@ -160,7 +125,12 @@ class EndpointReports(msgspec.Struct):
         self.vitals_at = poll.sent
         committed = vitals.applied_index if vitals.commit_index is None else vitals.commit_index
         if committed is not None:  # what a node has applied is committed
-            self.commits.add(poll.answered, committed)
+            self.commits.add(poll.answered, committed, poll.sent)
+        if vitals.applied_index is not None:
+            self.progress.record_position(poll.sent, vitals.applied_index, is_index=True)
+        elif vitals.commit_index is not None:
+            self.progress.record_position(poll.answered, vitals.commit_index, is_index=False)
+        self.waiting_writes.record_vitals(poll.answered, vitals)
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         self.metrics_hint = scrape.hint
@@ -169,8 +139,14 @@ class EndpointReports(msgspec.Struct):
             return
         self.metrics = metrics
         self.metrics_at = scrape.at
+        asked_at = scrape.at - metrics.scrape_s
         if metrics.commits is not None:
-            self.commits.add(scrape.at, metrics.commits)
+            self.commits.add(scrape.at, metrics.commits, asked_at)
+        has_index = self.vitals.applied_index is not None or self.vitals.commit_index is not None
+        if metrics.applies is not None and not has_index:
+            self.applies.add(scrape.at, metrics.applies, asked_at)
+            self.progress.record_position(scrape.at, metrics.applies, is_index=False)
+        self.waiting_writes.record_metrics(scrape.at, metrics)
         if metrics.live_peers is not None:
             self.peer_missing_since |= dict.fromkeys(set(self.live_peers).difference(metrics.live_peers), scrape.at)
             self.live_peers = metrics.live_peers
@@ -215,16 +191,6 @@ class EndpointReports(msgspec.Struct):
         if failures := sum(at > max(self.served_at, leader_since) for at in self.failed_checks):
             return False if failures > 1 else None
         return True if self.served_at > max(now - MAX_EVIDENCE_AGE_S, *self.failed_checks, -inf) else None
-
-    def progresses(self, leaders_commits: CommitCounter) -> bool | None:
-        """Return whether the node's applied index was up to date or advancing when last read; None if unknown."""
-        applied = self.vitals.applied_index
-        if applied is None or (lag := leaders_commits.lag_of(applied, self.vitals_at)) is None:
-            return None
-        still_s = self.vitals_at - max(self.applied_unchanged_since, leaders_commits.first_exceeded_at(applied))
-        if not lag or (self.has_advanced and still_s < FAILURE_GRACE_S):
-            return True
-        return False if still_s >= STALLED_S else None
 
     def is_connected_to(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
         """Return whether the metrics show a link to the peer; None if they predate either node's last failure."""

@@ -3,9 +3,9 @@
 The ``record_*`` methods only store polls, linearizable reads, metrics and acknowledged writes, by endpoint. From these
 and a view of the cluster, `HealthTracker.assess` works out:
 
-1. each member's health (`member_evidence`), whether the members agree (`agreement`), and which links between them work
-   (`peer_links`, `leader_contacts`);
-2. the findings on alarms, limits and the setup (`rules`);
+1. each member's health (`member_evidence`, `log_progress`), whether the members agree (`agreement`), and which links
+   between them work (`peer_links`, `leader_contacts`);
+2. the findings on alarms, limits and the setup (`rules`), and whether anything commits (`cluster_progress`);
 3. the cluster's health and its failure tolerance (`assessment`);
 4. whether that is settled, or evidence that is still to come may change it.
 """
@@ -28,14 +28,16 @@ from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import Conflicts, ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding
+from confman_tui.cluster.health.cluster_progress import ClusterProgress
 from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
+from confman_tui.cluster.health.log_progress import LeadersLog
 from confman_tui.cluster.health.member_evidence import MemberAssessor
 from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Role
 from confman_tui.cluster.health.peer_links import with_links
-from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
 from confman_tui.cluster.health.without_login import lost_quorum_finding
 from confman_tui.cluster.membership import Membership
@@ -94,6 +96,8 @@ class HealthTracker:
         self.command_with_node: CommandWithNode = command_with_node or (lambda node: ("", ()))
         self.chosen_names = chosen_names or {}
         """By endpoint, the names that this program gave its own nodes. They replace any other name."""
+        self.awaits_counters = False
+        """Whether something seemed to stand still at the last assessment, so that the counters should be read soon."""
         self._own_names: dict[str, str] = {}
         """By endpoint, the member's name, or else the address."""
         self._limits = limits
@@ -101,6 +105,7 @@ class HealthTracker:
         self._has_linearizable_checks = checks
         self._scrapes_list_peers = links
         self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
+        self.progress = ClusterProgress(self._reports)
         self._alarms: tuple[Alarm, ...] = ()
         self._balanced_members = BalancedMembers()
         self._lock = RLock()
@@ -112,6 +117,7 @@ class HealthTracker:
         with self._lock:
             reports = self._reports[poll.node]
             before = _alarms_and_check_results(reports)
+            self.progress.record_poll(poll)
             reports.record_poll(poll)
             if poll.contacts is not None:
                 self.leader_contacts.record(poll.contacts)
@@ -167,11 +173,14 @@ class HealthTracker:
             responding = self._responding_reports(view)
             if responding:  # losing sight of the cluster does not clear its alarms
                 self._alarms = tuple({alarm for reports in responding for alarm in reports.vitals.alarms or ()})
-            commits = self._leading_commits(view, responding)
+            commits_per_s = self.progress.leading_reports(view, responding).commits.rate()
+            leaders_log = self.progress.leaders_log(view, responding)
             service = self._service_after_failure(view)
-            members, conflicts = self._assess_members(view, responding, commits, may_serve=service.is_possible)
+            members, conflicts = self._assess_members(view, responding, leaders_log, may_serve=service.is_possible)
             reachability = self.leader_contacts.reachability(view, self._reports)
             members = [reachability.applied_to(member) for member in members]
+            movement = self.progress.movement(view, members, leaders_log)
+            self.awaits_counters = movement.seems_still
             lost_quorum = lost_quorum_finding(members, self._reports, view.at)
             findings = [
                 *self._findings_besides_member_states(view, members),
@@ -193,11 +202,12 @@ class HealthTracker:
             counted_voters=counted_voters,
             unlisted_leader=self.unlisted_leader(view),
             lost_quorum=lost_quorum,
+            nothing_commits=movement.nothing_commits,
         )
         return replace(
             health,
             tolerates_at_most=max(health.tolerates, health.tolerates_at_most - len(reachability.unmatched)),
-            commits_per_s=commits.rate() if has_leader else None,
+            commits_per_s=commits_per_s if has_leader else None,
             settled=not service.is_pending and self._is_settled(view, health, reachability),
             data_comparison=self.hash_comparison_text,
         )
@@ -209,7 +219,7 @@ class HealthTracker:
         return unlisted_leader_finding(view, polls, self.command_with_node)
 
     def _assess_members(
-        self, view: ClusterView, responding: Sequence[EndpointReports], commits: CommitCounter, *, may_serve: bool
+        self, view: ClusterView, responding: Sequence[EndpointReports], leaders_log: LeadersLog, *, may_serve: bool
     ) -> tuple[list[MemberHealth], Conflicts]:
         """Assess the polled members, and then those without an endpoint. ``may_serve`` is
         `_ServiceAfterFailure.is_possible`."""
@@ -217,7 +227,7 @@ class HealthTracker:
         assessor = MemberAssessor(
             view=view,
             reports=self._reports,
-            leaders_commits=commits,
+            leaders_log=leaders_log,
             alarms=self._alarms,
             balanced_members=self._balanced_members,
             has_linearizable_checks=self._has_linearizable_checks,
@@ -247,12 +257,6 @@ class HealthTracker:
         own = [self._reports[node.node] for node in view.nodes if node.state not in _STATES_WITHOUT_STATUS]
         return [*own, *self._balanced_members.recent(view.membership, view.at).values()]
 
-    def _leading_commits(self, view: ClusterView, responding: Sequence[EndpointReports]) -> CommitCounter:
-        """Return the leader's commit counts or, if it is not polled, those of the member that is furthest ahead."""
-        if view.leader in view.ready:
-            return self._reports[view.leader or ""].commits
-        return max(responding, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports()).commits
-
     def _findings_besides_member_states(
         self, view: ClusterView, members: Sequence[MemberHealth]
     ) -> Iterator[HealthFinding]:
@@ -279,7 +283,7 @@ class HealthTracker:
         """Return whether waiting for more evidence is pointless."""
         if reachability.unmatched:
             return True  # the leader itself reports a follower as unreachable
-        if self.leader_contacts.awaits_first_report(view):
+        if self.leader_contacts.awaits_first_report(view) or self.awaits_counters:
             return False
         return not self._awaits_evidence(view, health) or self._checks_stay_inconclusive(view)
 

@@ -21,6 +21,7 @@ _HELP_TEXT_BY_METRIC: Final = {
     names.FLUSHES: "Amount of Time Required to Write Committed Log Entries to Disk",
     names.APPLIES: "Amount of Time Required to Apply Committed Log Entries to State Machine",
     names.DELETED: "Number of Bytes Removed from Disk",
+    names.APPENDED: "Number of Log Entries Added",
     names.COMMITS: "Number of Log Entries Committed",
     names.RESPONSES: "Response Time",
 }
@@ -72,7 +73,7 @@ class RaftMetrics:
     def record_compaction(self, size_bytes: int) -> None:
         self._histograms[names.DELETED].add(size_bytes)
 
-    def prometheus_text(self, name: str, addresses: Mapping[str, str], commits: int = 0) -> str:
+    def prometheus_text(self, name: str, addresses: Mapping[str, str], commits: int = 0, appends: int = 0) -> str:
         """Render all metrics. ``name`` is this node's Raft name; ``addresses`` maps Raft names to base URLs."""
         server = f'dotnext_raft_server_address="{addresses[name]}/"'
         raft, log = f'otel_scope_name="{_SERVER_SCOPE}",{server}', f'otel_scope_name="{_WAL_SCOPE}"'
@@ -85,8 +86,9 @@ class RaftMetrics:
             lines += _metric_family_lines(
                 family, "histogram", histogram.prometheus_lines(family, raft if family == names.HEARTBEATS else log)
             )
-        if commits:
-            lines += _metric_family_lines(names.COMMITS, "counter", [f"{names.COMMITS}{{{log}}} {commits}"])
+        for family, count in ((names.APPENDED, appends), (names.COMMITS, commits)):
+            if count:
+                lines += _metric_family_lines(family, "counter", [f"{family}{{{log}}} {count}"])
         if self._responses:
             lines += _metric_family_lines(names.RESPONSES, "histogram", self._response_lines(addresses))
         for family, count in sorted(self._transitions.items()):

@@ -152,7 +152,8 @@ class RaftNode:
         return RaftStatus(term, leader.id, False)
 
     def prometheus_text(self, addresses: Mapping[str, str]) -> str:
-        return self._metrics.prometheus_text(self._settings.name, addresses, self.applied_index)
+        _, last_index, _ = self._internals.log[-1]
+        return self._metrics.prometheus_text(self._settings.name, addresses, self.applied_index, last_index)
 
     @property
     def _accepts_writes(self) -> bool:

@@ -63,9 +63,14 @@ def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
         voters = f"{'at least ' if up < health.voter_count else ''}{up} of {health.voter_count} voters up"
     elif health.size_in_doubt:
         voters = f"{works.count(True)} up, cluster size unknown"
-    unknown = f", {works.count(None)} not observed" if None in works else ""
+    undecided = [member for member in health.members if member.voter and member.works is None]
+    catching_up = sum(member.evidence.catching_up for member in undecided)
+    if catching_up:
+        voters += f", {catching_up} catching up"
+    if len(undecided) > catching_up:
+        voters += f", {len(undecided) - catching_up} not observed"
     cause = f" ({text})" if with_cause and (text := _degradation_text(health)) else ""
-    return f"{health_word(health)}{cause}: {voters}{unknown}, {failure_tolerance_text(health)}"
+    return f"{health_word(health)}{cause}: {voters}, {failure_tolerance_text(health)}"
 
 
 def _degradation_text(health: ClusterHealth) -> str:
@@ -96,7 +101,8 @@ def failure_tolerance_text(health: ClusterHealth) -> str:
     if health.size_in_doubt:
         return "failure tolerance unknown"
     count = health.tolerates_at_most
-    return f"tolerates {'at most ' if count > health.tolerates else ''}{count} more failure{plural_s(count)}"
+    is_upper_bound = count > health.tolerates or (count > 0 and health.progress_not_checked)
+    return f"tolerates {'at most ' if is_upper_bound else ''}{count} more failure{plural_s(count)}"
 
 
 def database_size_text(member: MemberHealth) -> str:
@@ -113,6 +119,8 @@ def _failed_checks_or_ok_text(member: MemberHealth) -> str:
         return "out of reach"
     if failed := [_FAILED_SIGNALS[sign] for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]:
         return ", ".join(failed)
+    if member.evidence.catching_up:
+        return "catching up"
     return "ok" if member.works and "serves" not in member.evidence.unobservable else ""
 
 

@@ -148,7 +148,7 @@ class Monitor:
             chosen_names=chosen_names,
             command_with_node=command_with_node,
         )
-        self.health = HealthMonitor(tracker, emit)
+        self.health = HealthMonitor(tracker, emit, self._scrape_early)
         self._starvation = StarvationWatch(self._observer_wait_s)
         self.machine: Callable[[], CpuUse | None] = lambda: None
         """Returns who has used this machine's CPU lately."""
@@ -205,6 +205,10 @@ class Monitor:
 
     def _poll_faster(self, reason: str) -> None:
         self.observer.poll_faster(reason)
+
+    def _scrape_early(self) -> None:
+        if not self.fast_polling:  # which scrapes each second anyway
+            self.observer.scrape_all()
 
     def _emit_warning(self, text: str) -> None:
         self._emit(NoticeGiven(Level.WARNING, text, self._clock()))

@@ -21,12 +21,15 @@ EMIT_INTERVAL_S = 1.0
 INCONCLUSIVE_HEALTH_EMIT_INTERVAL_S = 0.25
 UNDER_LOAD_EMIT_INTERVAL_S = 5.0
 """The interval during an undisturbed run: longer, because any work on this thread delays the load's requests."""
+COUNTERS_INTERVAL_S = 1.0
+"""The interval of scrapes while something seems to stand still."""
 
 
 class HealthMonitor:
     """Assesses the cluster's health from polls and emits `HealthChanged`. Used on the session's loop."""
 
-    def __init__(self, tracker: HealthTracker, emit: Sink) -> None:
+    def __init__(self, tracker: HealthTracker, emit: Sink, read_counters: Callable[[], None] = lambda: None) -> None:
+        """``read_counters`` has all nodes scraped soon."""
         self.tracker = tracker
         self._first_poll_at = inf
         self._is_outdated = False
@@ -34,6 +37,8 @@ class HealthMonitor:
         """The latest health; None until all endpoints were polled and the first checks are conclusive or 1 s old."""
         self.faults_in_effect: Callable[[], Sequence[Fault]] = tuple
         """Returns this program's faults whose effects are to be expected now."""
+        self._read_counters = read_counters
+        self._counters_read_at = -inf
         self._emit = emit
         self._ever_raised: set[object] = set()
 
@@ -52,6 +57,9 @@ class HealthMonitor:
             due = self._is_outdated or view.at - self.current.at >= every_s
         if due:
             self.refresh(view)
+        if self.tracker.awaits_counters and view.at - self._counters_read_at >= COUNTERS_INTERVAL_S:
+            self._counters_read_at = view.at
+            self._read_counters()
 
     def refresh(self, view: ClusterView) -> ClusterHealth:
         """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health."""
@@ -79,4 +87,4 @@ def _states_and_fault_tolerance(health: ClusterHealth) -> list[object]:
         (member.name, member.role, member.voter, member.works, member.error, member.evidence.connect_error)
         for member in health.members
     )
-    return [*states, health.tolerates]
+    return [*states, health.tolerates, health.tolerates_at_most]

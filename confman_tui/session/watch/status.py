@@ -9,6 +9,7 @@ from shutil import get_terminal_size
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError, Reason
+from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.printed_summary import CommandOutput
@@ -31,6 +32,7 @@ from confman_tui.storage.files.health_json import health_document
 
 MIN_POLLING_S = 0.3
 """Poll for at least this long, so that the reported latency does not include opening the connection."""
+SECOND_READING_AFTER_S = 0.5
 
 
 async def print_status(session: StatusSession, print_output: Callable[[CommandOutput], None]) -> None:
@@ -64,6 +66,8 @@ async def _poll_until_health_known(session: StatusSession, cluster: MonitoredClu
     monitor = cluster.monitor
     settings = session.settings
     began = session.clock()
+    progress = monitor.health.tracker.progress
+    progress.allows_catching_up = False
 
     def complete(view: ClusterView) -> bool:
         if session.stop_requested.is_set():
@@ -77,11 +81,35 @@ async def _poll_until_health_known(session: StatusSession, cluster: MonitoredClu
         return view.at - began >= (DOWN_AFTER_SILENCE_S if unsure else MIN_POLLING_S)
 
     await monitor.wait_for(complete, 2 * DOWN_AFTER_SILENCE_S + 4 * settings.poll_timeout_s)
+    await _read_counters_again(session, cluster)
     await UnlistedMembers().check(cluster)
     health = await monitor.wait_for_conclusive_health(session.stop_requested.is_set)
     if session.stop_requested.is_set():
         return health
     return await with_data_compared(cluster, health, user_requested=settings.compare_data)
+
+
+async def _read_counters_again(session: StatusSession, cluster: MonitoredCluster) -> None:
+    """Scrape the nodes a second time if they have counters of the log, since only growth shows anything."""
+    monitor = cluster.monitor
+    first_read_at = {}
+    for url in monitor.view.responding:
+        scrape = monitor.metrics.latest(url)
+        if scrape is not None and scrape.health is not None and scrape.health.has_log_counters:
+            first_read_at[url] = scrape.at
+    if not first_read_at:
+        return
+    await sleep_or_until_set(
+        max(first_read_at.values()) + SECOND_READING_AFTER_S - session.clock(), session.stop_requested
+    )
+    asked_at = session.clock()
+    monitor.observer.scrape_all()
+
+    def all_read(view: ClusterView) -> bool:
+        scrapes = (monitor.metrics.latest(url) for url in first_read_at if url in view.responding)
+        return session.stop_requested.is_set() or all(scrape and scrape.at >= asked_at for scrape in scrapes)
+
+    await monitor.wait_for(all_read, DOWN_AFTER_SILENCE_S)
 
 
 def status_text(health: ClusterHealth, width: int, terminal: Terminal = PLAIN) -> str:

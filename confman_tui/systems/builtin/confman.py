@@ -107,7 +107,7 @@ class Confman:
             "flushes": (MetricSelector(names.FLUSHES),),
             "deleted_bytes": (MetricSelector(f"{names.DELETED}_sum"),),
         },
-        health=HealthSeries(commits=names.COMMITS),
+        health=HealthSeries(commits=names.COMMITS, applies=names.APPLIED, appends=names.APPENDED),
     )
 
     def status(self, code: int, body: bytes) -> Status:

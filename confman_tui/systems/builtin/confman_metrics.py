@@ -15,6 +15,8 @@ HEARTBEATS: Final = "broadcast_time_milliseconds"
 APPLIES: Final = "entries_apply_duration_milliseconds"
 FLUSHES: Final = "entries_flush_duration_milliseconds"
 COMMITS: Final = "entries_commit_count_total"
+APPENDED: Final = "entries_append_count_total"
+APPLIED: Final = "entries_apply_count_total"
 DELETED: Final = "entries_deleted_bytes"
 """The histogram of the bytes that log compactions removed from disk."""
 

@@ -59,6 +59,8 @@ _REFRESH_EVERY_POLLS: Final = 40
 """Term and voting status are re-read after this many polls without a change."""
 _EARLY_REFRESH_POLLS: Final = (1, 3, 7, 15)
 """Term and voting status are also re-read at these polls: a restarted server learns late that it lost its vote."""
+_RECHECK_COMMITS_AFTER_POLLS: Final = 4
+"""A leader with uncommitted entries is re-read after this many polls, until its commit index grows."""
 
 _OUTCOME_BY_STATUS: Final = {
     200: ResponseOutcome(Meaning.DONE, False),
@@ -364,6 +366,8 @@ class _ConsulStatusReader:
         self._polls_since_change = 0
         self._may_list_servers = True
         self._consecutive_errors = 0
+        self._waiting_at_index: int | None = None
+        """The leader's commit index when uncommitted entries were first seen; None if none wait."""
 
     def status(self, code: int, body: bytes) -> Status | None:
         sent, self.status_request = self.status_request, self._consul.status_request
@@ -379,6 +383,7 @@ class _ConsulStatusReader:
             known = self._known = self._with_vote(known, body)
         else:
             known = self._known = self._consul.status(code, body)
+            self._track_waiting_entries(known)
             if known.proxy:
                 self.status_request = _LEADER_REQUEST
                 return None
@@ -386,14 +391,24 @@ class _ConsulStatusReader:
             if known.leader is not None and self._may_list_servers:
                 self.status_request = _SERVERS_REQUEST
                 return None
+        every = _REFRESH_EVERY_POLLS if self._waiting_at_index is None else _RECHECK_COMMITS_AFTER_POLLS
         due = sent is _LEADER_REQUEST and (
-            self._polls_since_change in _EARLY_REFRESH_POLLS or self._polls_since_change % _REFRESH_EVERY_POLLS == 0
+            self._polls_since_change in _EARLY_REFRESH_POLLS or self._polls_since_change % every == 0
         )
         if known.ready and not (known.learner or due):
             self.status_request = _LEADER_REQUEST
         if known.vitals is not None:
             self._known = replace(known, vitals=None)  # vitals must not be cached
         return known
+
+    def _track_waiting_entries(self, status: Status) -> None:
+        vitals = status.vitals
+        if vitals is None or not (status.leads and vitals.has_uncommitted_entries):
+            self._waiting_at_index = None
+        elif self._waiting_at_index in (None, vitals.commit_index):
+            self._waiting_at_index = vitals.commit_index
+        else:  # under load, some entries always wait
+            self._waiting_at_index = None
 
     def _with_vote(self, known: Status, servers_body: bytes) -> Status:
         """Return the status with what the list of servers says of this one; unchanged if there is no such list."""

@@ -25,8 +25,13 @@ LIMITS: Final = HealthLimits(
 
 
 def vitals_of(version: str, raft: Mapping[str, Any]) -> Vitals:
-    """Return a server's version, and its commit and applied index from the ``raft`` section of its statistics."""
-    return Vitals(version, unsigned(raft.get("commit_index")), unsigned(raft.get("applied_index")))
+    """Return a server's version, and its positions in the log from the ``raft`` section of its statistics."""
+    return Vitals(
+        version,
+        commit_index=unsigned(raft.get("commit_index")),
+        applied_index=unsigned(raft.get("applied_index")),
+        last_log_index=unsigned(raft.get("last_log_index")),
+    )
 
 
 def failed_servers(autopilot_health: bytes) -> tuple[str, ...]:

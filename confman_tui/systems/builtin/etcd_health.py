@@ -17,7 +17,11 @@ reads and status requests are sent without them. Kubernetes sends them too, so t
 MEMBERS_REQUEST: Final = HttpRequest("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
 
 SERIES: Final = HealthSeries(
-    quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers", member="etcd_server_id"
+    quota="etcd_server_quota_backend_bytes",
+    peers="etcd_network_active_peers",
+    member="etcd_server_id",
+    pending="etcd_server_proposals_pending",
+    failed_proposals="etcd_server_proposals_failed_total",
 )
 """The names of etcd's Prometheus series with health data."""
 

@@ -35,7 +35,7 @@ from confman_tui.systems.plugins.guard import PluginCallError, PluginGuard, Step
 from confman_tui.systems.plugins.keys import PluginRead, PluginWriter, revision_in
 from confman_tui.systems.refusals import StatusRefusedError, status_refused
 from confman_tui.systems.signs import Sign, Signs
-from confman_tui.systems.vitals import Vitals, unsigned
+from confman_tui.systems.vitals import HealthSeries, Vitals, unsigned
 
 _OUTCOMES: Final = {
     public.Outcome.OK: ResponseOutcome(Meaning.DONE, False),
@@ -141,7 +141,9 @@ class PluginSystem:
             key: (MetricSelector(name, ms=1000.0 if "_seconds" in name else 1.0),)
             for key, name in plugin.metrics.items()
         }
-        self.metrics = Metrics(plugin.metrics_path, series)
+        applies = f"{plugin.metrics['applies']}_count" if "applies" in plugin.metrics else ""
+        health = HealthSeries(applies=applies, pending=plugin.metrics.get("pending", ""))
+        self.metrics = Metrics(plugin.metrics_path, series, health=health)
         _validate_plugin(plugin, guard)
         self.status_request = guard.first_request("status")
         self.has_own_copy_read = guard.supports("get_own_copy")
@@ -366,7 +368,12 @@ def _convert_status(reported: public.NodeStatus) -> Status:
     if has_only_role:
         leads = bool(reported.is_leader)
     version = line(reported.version)
-    vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
+    vitals = Vitals(
+        version,
+        commit_index=unsigned(reported.commit_index),
+        applied_index=unsigned(reported.applied_index),
+        last_log_index=unsigned(reported.last_log_index),
+    )
     term = unsigned(reported.term)
     detail = message_line(reported.not_ready)
     identity = tuple(filter(None, [line(reported.cluster_id)]))

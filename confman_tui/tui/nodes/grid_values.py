@@ -104,6 +104,8 @@ class NodeValues:
             yield self._cell("conflict", member.evidence.conflict.label, is_problem=True)
         if self._has_problem(Problem.MEMBER_STALLED):
             yield self._cell("log", "stalled", is_problem=True)
+        elif member.evidence.catching_up:
+            yield self._cell("log", "catching up")
         if member.evidence.cut_from:
             yield self._cell("cut from", clean(", ".join(member.evidence.cut_from), 60), is_problem=True)
 

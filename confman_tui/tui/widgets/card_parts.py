@@ -127,6 +127,8 @@ def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     if member.evidence.cut_from:
         alarms.append(f"cut from {', '.join(member.evidence.cut_from)}")
     parts = [Part(alarm, f"bold {theme.alarm}") for alarm in alarms]
+    if member.evidence.catching_up:
+        parts.append(Part("catching up", theme.warn))
     readings = {
         Problem.LAG: "" if member.lag_entries is None else f"lag {member.lag_entries:,}",
         Problem.QUOTA: "" if member.db_bytes is None else f"db {format_size(member.db_bytes)}",

@@ -41,6 +41,8 @@ class Problem(StrEnum):
     BALANCER = "balancer"
     """An endpoint is a load balancer or proxy: different members respond through it."""
     NOT_SERVING = "not_serving"
+    NO_COMMITS = "no_commits"
+    """Writes wait, and the leader commits nothing."""
     MEMBER_STALLED = "member_stalled"
     LINK_DOWN = "link_down"
     SPLIT_BRAIN = "split_brain"

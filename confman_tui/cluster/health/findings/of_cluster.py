@@ -94,6 +94,16 @@ class NewConnectionsFail(ReadsFail, frozen=True):
         return f"new connections {words.tense('fail', 'failed')} on {where}{words.because(self.error)}"
 
 
+class NothingCommits(CriticalFinding, frozen=True, kw_only=True):
+    usual_advice = "Check the members' disks, and whether large packets pass between the members (MTU)."
+    kind: Problem = Problem.NO_COMMITS
+    waiting_on: tuple[str, ...]
+
+    def sentence(self, words: Phrasing) -> str:
+        waiting = f"writes {words.tense('are', 'were')} waiting on {words.names(self.waiting_on)}"
+        return f"nothing {words.is_} committed, although {waiting}"
+
+
 class AlarmRaised(HealthFinding, frozen=True, kw_only=True):
     """It is critical if it blocks writes."""
 

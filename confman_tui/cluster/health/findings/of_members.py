@@ -56,9 +56,13 @@ class MemberStalled(HealthFinding, frozen=True, kw_only=True):
     condition: str
     """The member's `MemberHealth.problem_text`."""
     read_error: str = ""
+    may_be_restoring: bool = False
 
     def predicate(self, words: Phrasing) -> str:
-        return f"{words.is_} {words.quote(self.condition)}{words.because(self.read_error)}"
+        text = f"{words.is_} {words.quote(self.condition)}{words.because(self.read_error)}"
+        if self.may_be_restoring:
+            text += f", and may {words.tense('be', 'have been')} restoring a snapshot"
+        return text
 
 
 class MemberRefusesConnections(MemberStalled, frozen=True):
