@@ -1,6 +1,6 @@
 """A gevent timer with microsecond precision. gevent's own timers wait in ``epoll_wait``, which counts whole
 milliseconds: a median delay of 0.5 ms, which an open loop would add to each latency. With a timerfd (Linux), the median
-delay is 40 µs."""
+delay is 40 µs. macOS has no timerfd, and delays a timer by up to a quarter of its wait (at most 5 ms) to save power."""
 
 from __future__ import annotations
 
@@ -8,10 +8,15 @@ import contextlib
 import ctypes
 import os
 from collections.abc import Callable
+from time import perf_counter
 from typing import Any, Protocol
 
 _CLOCK_MONOTONIC = 1
 _READ_EVENT = 1
+_STEP_SHARE = 0.75
+"""The share of the remaining time that one step waits: a quarter more than that still ends early."""
+_LAST_STEP_S = 0.0002
+"""A shorter time is waited for in one step, which macOS delays by at most 50 µs."""
 
 
 class HubTimer(Protocol):
@@ -72,17 +77,35 @@ class TimerfdTimer:
 
 
 class GeventTimer:
-    """A `HubTimer` on a timer of gevent's, for systems without timerfd."""
+    """A `HubTimer` on gevent's timers, for systems without timerfd. It waits in shrinking steps, so that only the delay
+    of the last and shortest step remains: 10 ms are 7.5, 1.9, 0.47 and 0.16 ms."""
 
-    def __init__(self, loop: Any, callback: Callable[[], None]) -> None:
+    def __init__(self, loop: Any, callback: Callable[[], None], clock: Callable[[], float] = perf_counter) -> None:
         self._loop = loop
         self._callback = callback
+        self._clock = clock
         self._timer: Any = None
+        self._due = 0.0
 
     def set(self, seconds: float) -> None:
+        self._due = self._clock() + seconds
+        self._wait_one_step(seconds)
+
+    def _wait_one_step(self, left_s: float) -> None:
         self.close()
-        self._timer = self._loop.timer(max(0.0, seconds))
-        self._timer.start(self._callback, update=True)
+        if left_s > _LAST_STEP_S:
+            self._timer = self._loop.timer(left_s * _STEP_SHARE)
+            self._timer.start(self._on_step_ended, update=True)
+        else:
+            self._timer = self._loop.timer(max(0.0, left_s))
+            self._timer.start(self._callback, update=True)
+
+    def _on_step_ended(self) -> None:
+        left_s = self._due - self._clock()
+        if left_s > 0:
+            self._wait_one_step(left_s)
+        else:
+            self._callback()
 
     def close(self) -> None:
         if self._timer is not None:

@@ -253,6 +253,46 @@ def test_a_timer_fires_once_for_its_last_setting(kind):
     assert len(rung) == 2
 
 
+class OversleepingLoop:
+    """A loop with one timer, which is late by a share of its wait but at most by 5 ms, as on macOS."""
+
+    def __init__(self, share):
+        self.now = 0.0
+        self.steps = 0
+        self._share = share
+        self._callback = None
+
+    def timer(self, seconds):
+        self._ends = self.now + seconds + min(seconds * self._share, 0.005)
+        return self
+
+    def start(self, callback, update):
+        self._callback = callback
+
+    def stop(self):
+        self._callback = None
+
+    close = stop
+
+    def run(self):
+        while (callback := self._callback) is not None:
+            self.stop()
+            self.now = self._ends
+            self.steps += 1
+            callback()
+
+
+@pytest.mark.parametrize("share", [0.0, 0.1, 0.25])
+@pytest.mark.parametrize("wait_s", [0.0, 0.0001, 0.001, 0.01, 0.02, 1.0, 100.0])
+def test_a_timer_that_oversleeps_delays_a_request_by_at_most_50_microseconds(wait_s, share):
+    loop = OversleepingLoop(share)
+    fired_at = []
+    GeventTimer(loop, lambda: fired_at.append(loop.now), lambda: loop.now).set(wait_s)
+    loop.run()
+    assert fired_at == [pytest.approx(wait_s + 25e-6, abs=25.001e-6)]
+    assert loop.steps <= 11
+
+
 @pytest.mark.parametrize("rate", [0.5, 3.0, 130.0, 100_000.0])
 def test_the_backlog_of_the_warm_up_is_dropped_and_nothing_else(rate):
     schedule = Schedule(7.0)
