@@ -6,6 +6,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.load.locustfiles.argv import LocustArgv
 from confman_tui.settings.workload import Workload
 from tests.support.load_runs import plan
 from tests.support.locustfile_runs import work_in
@@ -54,6 +55,23 @@ def test_our_values_replace_the_users_and_only_those_that_differ_are_named(parse
     assert noted.overridden == ["--users", "--html", "--processes"]
     assert (options.num_users, options.spawn_rate, options.run_time) == (3, 3, 7)
     assert (options.html_file, options.processes, options.headless) == (None, None, True)
+
+
+@pytest.mark.parametrize(
+    ("given", "seen"),
+    [
+        ("Shopper", "--host http://node:1 --users 3 --spawn-rate 3 --run-time 7 --processes 2 Shopper"),
+        (
+            "-H https://me:hunter2@production/v1 --tags a -u9 Shopper --run-time=1h -region eu",
+            "--spawn-rate 3 --processes 2 -H http://node:1/v1 --tags a -u3 Shopper --run-time=7 -region eu",
+        ),
+    ],
+)
+def test_the_file_sees_the_runs_values_without_a_password_and_locust_gets_the_users(given, seen):
+    start = ["locust", "-f", "own.py"]
+    argv = LocustArgv(replace(plan(users=3, seconds=5, warmup_s=2), workers=2), "http://node:1", start + given.split())
+    assert argv.for_locustfile() == [*start, "--headless", *seen.split()]
+    assert argv.as_given(argv.for_locustfile()) == [*start, "--headless", *given.split()]
 
 
 def test_a_secret_option_is_noted_and_does_not_count_towards_the_digest(parse):

@@ -36,12 +36,13 @@ def have_both_looked(folder):
 
 
 TWO_CLASSES = """
-import threading, uuid
+import sys, threading, uuid
 from beside import NAME
 has_napped = threading.Event()
 for event in ("init", "test_start", "test_stop", "quitting"):
     getattr(events, event).add_listener(lambda event=event, **_: print("fired", event))
 print("key", os.environ["BENCH_API_KEY"])
+print("argv", *sys.argv[3:])
 
 class Sleeper(User):
     weight = 2
@@ -83,6 +84,7 @@ def test_classes_listeners_and_imports_work_in_several_workers(nodes, tmp_path, 
     lines = ended.output.splitlines()
     for line in ("fired init", "fired test_start", "fired test_stop", "fired quitting", "key (hidden)"):
         assert lines.count(line) == 3, ended.output  # the master too
+    assert lines.count(f"argv --headless --host {nodes[0]} --users 6 --spawn-rate 6 --processes 2") == 3
     assert lines.count("stopped") == 2
 
 

@@ -82,6 +82,24 @@ HABITS = {
         {"GET after the stop": (1, 0)},
         arguments=("--stop-timeout", "60", "Slow"),
     ),
+    "reads and changes sys.argv": Habit(
+        """
+        import argparse, sys
+        sys.argv.remove("--not-for-locust")
+        mine = argparse.ArgumentParser()
+        mine.add_argument("-H", "--host")
+        mine.add_argument("-u", "--users")
+        mine.add_argument("--headless", action="store_true")
+        given = mine.parse_known_args()[0]
+        class Client(Once):
+            @task
+            def work(self):
+                self.get(f"{given.host == os.environ['NODE']} {given.users} {given.headless}")
+                finish(self)
+        """,
+        {"GET True 1 True": (1, 0)},
+        arguments=("--not-for-locust",),
+    ),
     "custom arguments from each source": Habit(
         """
         @events.init_command_line_parser.add_listener

@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import importlib
 import inspect
+import sys
 from collections.abc import Callable, Iterable, Iterator
 from types import SimpleNamespace
 from typing import Any
@@ -189,11 +190,20 @@ def filter_printed_errors(should_print: Callable[[BaseException], bool]) -> None
 # -- Locust's command line
 
 
-def intercept_parsing(parser: Any, change: Callable[[Any], Any], refuse: Callable[[str], None]) -> None:
-    """Pass the parsed options through ``change``, and an error to ``refuse``, which must raise. Unnecessary once
-    ``main`` takes its options as an argument."""
+def intercept_parsing(
+    parser: Any,
+    change: Callable[[Any], Any],
+    refuse: Callable[[str], None],
+    default_words: Callable[[], list[str]] = lambda: sys.argv[1:],
+) -> None:
+    """Pass the parsed options through ``change``, and an error to ``refuse``, which must raise. ``default_words`` takes
+    the place of ``sys.argv``. Unnecessary once ``main`` takes its options as an argument."""
     parse = parser.parse_args
-    parser.parse_args = lambda *arguments, **keywords: change(parse(*arguments, **keywords))
+
+    def parse_args(args: list[str] | None = None, *arguments: Any, **keywords: Any) -> Any:
+        return change(parse(default_words() if args is None else args, *arguments, **keywords))
+
+    parser.parse_args = parse_args
     parser.error = refuse
 
 

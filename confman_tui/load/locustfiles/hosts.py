@@ -8,6 +8,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 _URL = re.compile(r"(?P<scheme>[A-Za-z][\w+.-]*)://(?P<credentials>[^/?#]*@)?[^/?#]*(?P<rest>.*)", re.DOTALL)
+_CREDENTIALS = re.compile(r"(?<=://)[^/]*@")
 _ADDRESS = re.compile(r"([\w.-]+|\[[\w:.]+\]):\d+")
 
 
@@ -20,6 +21,10 @@ def on_node(host: str, node: str, *, is_url: bool = False) -> str:
             scheme = url["scheme"]
         return f"{scheme}://{url['credentials'] or ''}{address}{url['rest']}"
     return address if _ADDRESS.fullmatch(host) and not is_url else node
+
+
+def without_credentials(host: str) -> str:
+    return _CREDENTIALS.sub("", host)
 
 
 class Address(NamedTuple):

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any, Literal
 
 from confman_tui.core.errors import UsageError
 from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.locustfiles.argv import LocustArgv
+from confman_tui.load.locustfiles.hosts import on_node
 from confman_tui.load.run_model.plan import RunPlan
 
 _OVERRIDDEN_FLAGS = {
@@ -38,7 +41,7 @@ _OPTIONS_WITHOUT_EFFECT_ON_LOAD = ("locustfile", "config", "headless", "only_sum
 
 
 def command_line(path: str, arguments: Sequence[str]) -> list[str]:
-    """Return the ``sys.argv`` for Locust; ``arguments`` are the user's. Raises UsageError."""
+    """Return Locust's command line with the user's ``arguments``. Raises UsageError."""
     if flag := next((word for word in arguments if word in _FLAGS_THAT_EXIT), None):
         raise _runs_nothing_error(flag)
     return ["locust", "-f", path, *arguments]
@@ -63,15 +66,17 @@ class LocustOptions:
         self._plan = plan
         self._role_values = {role: True, "expect_workers": plan.workers} if role else {}
 
-    def watch(self, parser: Any) -> None:
+    def watch(self, parser: Any, argv: LocustArgv | None = None) -> None:
         """Make Locust's ``parser`` return options with this program's values. Parsing then raises UsageError."""
 
         def refuse(message: str) -> None:
             raise UsageError(f"Locust's options for {self._plan.workload.locustfile}: {_without_values(message)}")
 
-        locust_hacks.intercept_parsing(parser, partial(self._apply, parser), refuse)
+        argv = argv or LocustArgv(self._plan, "", ())
+        apply = partial(self._apply, parser, argv.node)
+        locust_hacks.intercept_parsing(parser, apply, refuse, lambda: argv.as_given(sys.argv[1:]))
 
-    def _apply(self, parser: Any, options: Any) -> Any:
+    def _apply(self, parser: Any, node: str, options: Any) -> Any:
         given = {name: value for name, value in vars(options).items() if value != parser.get_default(name)}
         if not options.stop_timeout:  # its default is a text
             given.pop("stop_timeout", None)
@@ -88,6 +93,7 @@ class LocustOptions:
         ]
         self._record_values(given, parser.secret_args_included_in_web_ui)
         vars(options).update({name: parser.get_default(name) for name in _OVERRIDDEN_FLAGS}, **own)
+        options.host = on_node(self.host, node) if node else None
         return options
 
     def restore(self, options: Any) -> None:

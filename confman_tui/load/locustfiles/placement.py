@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection
 from itertools import count
 from typing import Any
@@ -15,14 +14,13 @@ from locust.user.users import PytestUser
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions, make_context
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.locustfiles.hosts import on_node, other_services
+from confman_tui.load.locustfiles.hosts import on_node, other_services, without_credentials
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import LoadLocustfile
 from confman_tui.load.targets import ROUTES, Targets
 
 _HTTP_USERS = (HttpUser, FastHttpUser, PytestUser)
 _HTTP_SESSIONS = (HttpSession, FastHttpSession)
-_CREDENTIALS = re.compile(r"(?<=://)[^/]*@")
 
 
 class UserPlacement:
@@ -152,6 +150,6 @@ def _sessions_of(user: Any) -> list[Any]:
 
 
 def _move_session(session: Any, old_host: str, new_host: str) -> None:
-    old, new = (_CREDENTIALS.sub("", host).rstrip("/") for host in (old_host, new_host))  # a session takes them out
+    old, new = (without_credentials(host).rstrip("/") for host in (old_host, new_host))  # a session takes them out
     if f"{session.base_url}/".startswith(f"{old}/"):
         session.base_url = new + session.base_url[len(old) :]

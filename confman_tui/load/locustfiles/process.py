@@ -17,6 +17,7 @@ import gevent.os
 import gevent.socket
 from msgspec.structs import replace as replace_fields
 
+from confman_tui.clients.addresses import parse_nodes
 from confman_tui.core.child_process.start import child_environment, start
 from confman_tui.core.environment import user_environment
 from confman_tui.core.errors import UsageError
@@ -33,6 +34,8 @@ from confman_tui.workloads.data.key_registry import write_registry
 
 IMPORT_TIMEOUT_S = 60.0
 """The time limit for importing a locustfile, and also for running its ``init`` listeners."""
+_MADE_UP_NODE = "http://cluster.invalid:80"
+"""The host for a file's check if no node is known yet. A default address might be another cluster's."""
 MAX_OUTPUT_BYTES = 1 << 20
 """Only this many bytes at the end of a worker's output are saved."""
 
@@ -41,11 +44,17 @@ class WorkerProcess:
     """The main process's handle on a locustfile worker. Used on one thread; waiting methods yield to gevent."""
 
     def __init__(
-        self, plan: RunPlan, index: int, registry_file: str, arguments: Sequence[str] = (), links: Sequence[int] = ()
+        self,
+        plan: RunPlan,
+        index: int,
+        registry_file: str,
+        arguments: Sequence[str] = (),
+        links: Sequence[int] = (),
+        node: str = "",
     ) -> None:
         """Start worker number ``index``, or the master; `LoadLocustfile` has the arguments. Raises WorkerError."""
         job = protocol.LoadLocustfile(
-            replace(plan, csv_prefix=None), index, registry_file, clock_anchor(), tuple(arguments), tuple(links)
+            replace(plan, csv_prefix=None), index, registry_file, clock_anchor(), tuple(arguments), tuple(links), node
         )
         self.name = job.name
         self._plan = plan
@@ -132,22 +141,26 @@ class WorkerProcess:
         os.close(self._pipe)
 
 
-def start_processes(plan: RunPlan, registry_file: str, arguments: Sequence[str]) -> Iterator[WorkerProcess]:
+def start_processes(
+    plan: RunPlan, registry_file: str, arguments: Sequence[str], node: str = ""
+) -> Iterator[WorkerProcess]:
     """Yield the only worker or, as ``locust --processes`` has them, a master and then its workers."""
     if plan.workers == 1:
-        yield WorkerProcess(plan, 0, registry_file, arguments)
+        yield WorkerProcess(plan, 0, registry_file, arguments, node=node)
         return
     with contextlib.ExitStack() as ours:
         pairs = [[ours.enter_context(end).fileno() for end in socket.socketpair()] for _ in range(plan.workers)]
-        yield WorkerProcess(plan, protocol.MASTER_INDEX, registry_file, arguments, [pair[0] for pair in pairs])
+        yield WorkerProcess(plan, protocol.MASTER_INDEX, registry_file, arguments, [pair[0] for pair in pairs], node)
         for index, pair in enumerate(pairs):
-            yield WorkerProcess(plan, index, registry_file, arguments, pair[1:])
+            yield WorkerProcess(plan, index, registry_file, arguments, pair[1:], node)
 
 
 def check_locustfiles(settings: Settings) -> None:
     """Import each locustfile in a worker, with a dummy list of seeded keys, as nothing is seeded yet. Raises UsageError
     if a file can't be imported, or if Locust's options are wrong or unsupported."""
     namespaces = namespaces_of(TIERS[settings.tier])
+    arguments = settings.locust_arguments or ()
+    node = _MADE_UP_NODE if settings.nodes is None else parse_nodes(settings.nodes)[0]
     with tempfile.TemporaryDirectory(prefix="confman-tui-") as folder:
         registry = Path(folder) / "key-registry.json"
         write_registry(registry, ((name, f"key-{n:012x}") for name in namespaces for n in range(100)))
@@ -164,5 +177,5 @@ def check_locustfiles(settings: Settings) -> None:
                 api_key=settings.api_key,
                 workers=max(1, settings.workers),
             )
-            with contextlib.closing(WorkerProcess(plan, 0, str(registry), settings.locust_arguments or ())) as worker:
+            with contextlib.closing(WorkerProcess(plan, 0, str(registry), arguments, node=node)) as worker:
                 worker.wait_until_loaded()

@@ -33,6 +33,8 @@ class LoadLocustfile(Struct, tag=True):
     """The user's arguments for Locust."""
     links: tuple[int, ...] = ()
     """The descriptors of a worker's socket to its master, or of the master's to each worker; empty without a master."""
+    node: str = ""
+    """The base URL for ``--host`` in ``sys.argv``, which the file may read before the worker has any targets."""
 
     @property
     def is_master(self) -> bool:

@@ -73,7 +73,7 @@ class LocustfileRun(BaseRun):
         """Start the workers, wait until they are ready, and describe the locustfile. ``registry_file`` is the path of
         the file that lists the seeded keys, and ``arguments`` are for Locust. Raises UsageError."""
         try:
-            for worker in start_processes(plan, registry_file, arguments):
+            for worker in start_processes(plan, registry_file, arguments, self._board.current.for_leader(0) or ""):
                 self._workers.append(worker)
             first, *others = self._workers  # workers finish loading only once their master has
             first.wait_until_loaded()

@@ -29,6 +29,7 @@ from confman_tui.core.text.secret_forms import remember_inherited, secrets_in_co
 from confman_tui.load.greenlets import spawn_beside_locustfile
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles import listeners, loader, protocol
+from confman_tui.load.locustfiles.argv import LocustArgv
 from confman_tui.load.locustfiles.links import MasterLinks, WorkerLink
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.options import LocustOptions, command_line
@@ -56,6 +57,7 @@ is repeated once Locust has been cleaning up for this many ticks without any use
 class LocustfileWorker:
     """Listens to one run of Locust. Its ``init`` listeners hold Locust back until the main process is ready."""
 
+    _argv: LocustArgv
     _environment: Any
     _placement: UserPlacement
     _reporter: Reporter
@@ -91,7 +93,8 @@ class LocustfileWorker:
 
     def _run_locust(self, path: str) -> None:
         self._system = SYSTEMS[self._job.plan.access.system]
-        sys.argv = command_line(path, self._job.arguments)
+        self._argv = LocustArgv(self._job.plan, self._job.node, command_line(path, self._job.arguments))
+        sys.argv = self._argv.for_locustfile()
         loader.prepare_import(self._job)
         events: Any = locust.events
         events.init_command_line_parser.add_listener(self._on_parser)
@@ -136,7 +139,7 @@ class LocustfileWorker:
 
     def _on_parser(self, parser: Any, **_: Any) -> None:
         """Watch the options, and listen after the locustfile's listeners, which have all been added by now."""
-        self._options.watch(parser)
+        self._options.watch(parser, self._argv)
         for event, listener in self._last_listeners:  # a file may make a parser of its own while it is imported
             event.remove_listener(listener)
         self._last_listeners = [(locust.events.init, self._after_init), (locust.events.quitting, self._on_quitting)]
