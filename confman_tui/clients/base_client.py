@@ -55,9 +55,10 @@ class BaseClient:
         when_throttled: WhenThrottled = WhenThrottled.WAIT,
     ) -> None:
         """Create a client. ``api_key``, which may be a token, never appears in an error or a repr. Large responses get
-        more than ``timeout_s`` (`bounds.transfer_time_s`). ``concurrency`` limits the requests in flight to all nodes
-        together. With ``tls`` None, no certificate is trusted. ``light`` selects `LightTransport`, which needs less CPU
-        but reads only small responses."""
+        more than ``timeout_s`` (`bounds.transfer_time_s`). ``connect_s`` is added to a request's limit, and is no limit
+        of its own. ``concurrency`` limits the requests in flight to all nodes together. With ``tls`` None, no
+        certificate is trusted. ``light`` selects `LightTransport`, which needs less CPU but reads only small
+        responses."""
         self.concurrency = concurrency
         self.system = SYSTEMS[access.system]
         self._consistency = access.consistency

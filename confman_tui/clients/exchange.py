@@ -105,7 +105,7 @@ class RequestSender:
     def _http(self) -> httpx.AsyncClient:
         """Created for the first request, so that polling can begin before the pool's libraries are imported."""
         return httpx.AsyncClient(
-            timeout=httpx.Timeout(self._timeout_s, connect=self._connect_s, pool=None),
+            timeout=httpx.Timeout(self._timeout_s, connect=None, pool=None),
             transport=_pooled_transport(self._tls, self._concurrency) if self._needs_pool else self._light_transport,
             follow_redirects=False,
             trust_env=False,
@@ -253,7 +253,6 @@ class RequestSender:
         if transport is None:
             response = await self._http.send(built, stream=True)
         else:
-            built.extensions = {**built.extensions, "timeout": {"connect": self._connect_s}}
             response = await transport.handle_async_request(built)
         if compression := compression_of(response.headers):
             await response.aclose()

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import ssl
+from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Any, Final, TypeVar, cast
 
@@ -20,6 +21,8 @@ MAX_BODY_BYTES: Final = MB
 """A larger body is cut off just past this size, so that callers still see that it is too large."""
 MAX_FRAMING_BYTES: Final = MAX_ERROR_BYTES
 """Limit on everything but the body: headers, interim responses, chunk sizes, trailers."""
+_FIRST_ATTEMPT_S: Final = 1.0
+"""How long each of a host's several addresses may stay silent at first, before the next one is tried."""
 
 Origin = tuple[str, str, int]
 _P = TypeVar("_P", bound=asyncio.Protocol)
@@ -175,35 +178,46 @@ class LightTransport(httpx.AsyncBaseTransport):
         return response
 
     async def _connect(self, request: httpx.Request, protocol: Callable[[], _P], tls: ssl.SSLContext) -> _P:
-        loop = asyncio.get_running_loop()
-        scheme, host, port = node = origin_of(request.url)
-        secure = scheme == "https"
-        failure: OSError | None = None
         try:
             async with asyncio.timeout(request.extensions.get("timeout", {}).get("connect")):
-                addresses: Sequence[Any] = await loop.getaddrinfo(host, port, type=1)
-                first = self._first_address_index.get(node, 0)
-                for place in range(first, first + len(addresses)):
-                    address = addresses[place % len(addresses)][-1]
-                    self._first_address_index[node] = place + 1  # if this one is silent, the time ends here
-                    try:
-                        _, connection = await loop.create_connection(
-                            protocol,
-                            address[0],
-                            port,
-                            ssl=tls if secure else None,
-                            server_hostname=host if secure else None,
-                        )
-                    except OSError as error:
-                        failure = failure or error  # the first address is the one that last worked
-                    else:
-                        self._first_address_index[node] = place
-                        return connection
+                return await self._connect_to_any_address(origin_of(request.url), protocol, tls)
         except TimeoutError:
             raise httpx.ConnectTimeout("") from None
         except OSError as error:
-            failure = error
-        raise httpx.ConnectError(str(failure)) from failure
+            raise httpx.ConnectError(str(error)) from error
+
+    async def _connect_to_any_address(self, node: Origin, protocol: Callable[[], _P], tls: ssl.SSLContext) -> _P:
+        """Try the host's addresses in turn. One that is silent at first gets the remaining time after the others."""
+        loop = asyncio.get_running_loop()
+        scheme, host, port = node
+        secure = scheme == "https"
+        addresses: Sequence[Any] = await loop.getaddrinfo(host, port, type=1)
+        first = self._first_address_index.get(node, 0)
+        first_limit_s = _FIRST_ATTEMPT_S if len(addresses) > 1 else None
+        attempts = deque((place, first_limit_s) for place in range(first, first + len(addresses)))
+        failure: OSError | None = None
+        while attempts:
+            place, limit_s = attempts.popleft()
+            address = addresses[place % len(addresses)][-1]
+            self._first_address_index[node] = place + 1  # if this one is silent, the time may end here
+            try:
+                async with asyncio.timeout(limit_s) as limit:
+                    _, connection = await loop.create_connection(
+                        protocol,
+                        address[0],
+                        port,
+                        ssl=tls if secure else None,
+                        server_hostname=host if secure else None,
+                    )
+            except OSError as error:
+                if limit.expired():
+                    attempts.append((place, None))
+                else:
+                    failure = failure or error  # the first address is the one that last worked
+            else:
+                self._first_address_index[node] = place
+                return connection
+        raise failure or OSError("the host name has no address")
 
     async def aclose(self) -> None:
         for idle in self._idle_connections.values():

@@ -7,8 +7,10 @@ from contextlib import asynccontextmanager
 import httpx
 import pytest
 
+from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.light_transport import MAX_BODY_BYTES, MAX_FRAMING_BYTES, LightTransport
 from confman_tui.clients.tls import plain_context
+from confman_tui.systems.interface import HttpRequest
 from tests.support.waiting import DEADLINE_S, until
 
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -176,6 +178,19 @@ async def test_a_silent_address_of_a_node_is_passed_over_next_time(monkeypatch):
         assert await body_of(transport, request) == b"hi"
         await transport.aclose()
         listening.close()
+
+
+@pytest.mark.linux
+@pytest.mark.parametrize("light", [True, False])
+async def test_a_clients_timeout_covers_a_connection_whose_first_packet_is_dropped(light):
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as full, socket.create_connection(full.getsockname()):
+        async with ClusterClient("", timeout_s=DEADLINE_S, connect_s=0.01, light=light) as client:
+            node = f"http://127.0.0.1:{full.getsockname()[1]}"
+            sending = asyncio.ensure_future(client.invoke(node, HttpRequest("GET", "/"), 100))
+            await asyncio.wait([sending], timeout=0.2)
+            async with await asyncio.start_server(Server(WHOLE).serve, sock=full):
+                assert (await sending).body == b"hi"
+                await client.aclose()
 
 
 async def test_an_ipv6_address_is_asked_under_its_name():
