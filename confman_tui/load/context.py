@@ -30,6 +30,7 @@ from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.operations.value_check import ValueCheck
+from confman_tui.load.rerouting import PendingConnections
 from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT
 from confman_tui.load.run_model.plan import RunPlan
@@ -104,6 +105,7 @@ class RunContext:
         self.balancer = None if plan.routing is Routing.HEALTHY else Balancer(plan.routing, plan.keepalive_s)
         if self.balancer is not None:
             self.read_route = self.write_route = self.balancer.choose
+        self.pending_connections = PendingConnections(board)
         self.stalls = StallMeter()
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
         """When requests are due in an open loop; None in a closed loop."""

@@ -2,6 +2,7 @@
 
 A request may take several attempts, which share one deadline: after a redirect it goes to the other node, and after a
 rejected token it is sent again once the user has logged in. `confman_tui.clients.policy` decides which applies.
+Connecting counts towards the same deadline, and may end with another node (`confman_tui.load.rerouting`).
 
 Every request of the load passes through here. So the usual case, status 200 from a built-in system, returns before a
 `RequestPolicy` is made, and is not spread over further functions.
@@ -23,6 +24,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.context import RunContext
 from confman_tui.load.operations.mix import PreparedRequest
 from confman_tui.load.operations.reads_and_writes import Mutation
+from confman_tui.load.rerouting import Rerouted
 from confman_tui.load.routing import NO_RESPONSE_CAUSES
 from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.transport import failures
@@ -58,8 +60,11 @@ class UserRequestSender:
         options: ClientOptions,
         check_body: Callable[[bytes], bool] | None = None,
         client: ClientPool[RawResponse] | None = None,
+        on_rerouted: Callable[[str], None] = lambda node: None,
     ) -> None:
-        """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client."""
+        """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client.
+        ``on_rerouted`` is told the node that takes the place of the one given to `send`."""
+        self._on_rerouted = on_rerouted
         self._context = context
         self._credentials = context.credentials
         self._timeout_s = options.timeout_s
@@ -71,6 +76,7 @@ class UserRequestSender:
         self._raw_response: RawResponse | None = None
         self._policy: RequestPolicy | None = None
         """Made at the first response of a request that is not a plain success."""
+        self._first_node = ""
         self.node = ""
         """The node of the last attempt."""
         self.redirect: Redirect | None = None
@@ -81,6 +87,7 @@ class UserRequestSender:
 
     def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
         """Send a request, and return its failure or None. ``limit_s`` replaces the usual timeout if it is shorter."""
+        self._first_node = node
         self.node = node
         self.prepared = prepared
         self.redirect = None
@@ -94,7 +101,7 @@ class UserRequestSender:
             failure = failures.failure_from_error(error)
         if self._policy is not None:
             _keep_only_proven_outcome(self._policy, prepared, failure)
-        if node in self._context.board.current.balancers:
+        if self._first_node in self._context.board.current.balancers:
             self.member = self._context.responder_name(self.body)
         return failure
 
@@ -115,7 +122,11 @@ class UserRequestSender:
             sent_headers = credentials.headers
             self._raw_response = None  # an attempt that raises must not keep the response to the one before
             self.body = b""
-            response = self._client.send_request(self.node, prepared.request, sent_headers, deadline)
+            try:
+                response = self._client.send_request(self.node, prepared.request, sent_headers, deadline)
+            except Rerouted as rerouted:
+                self._reroute(rerouted.node)
+                continue
             self._raw_response = response
             status = response.status_code
             body = response.content
@@ -153,6 +164,17 @@ class UserRequestSender:
         self.redirect = Redirect(node, int(took_s * 1_000_000), time() - took_s, url)
         self.node = node
 
+    def _reroute(self, node: str) -> None:
+        """Put ``node`` in the place of the one that the request was still connecting to."""
+        self.node = node
+        if self._policy is not None:
+            self._policy.node = node
+        if self.redirect is not None:
+            self.redirect = self.redirect._replace(node=node)
+        else:
+            self._first_node = node
+            self._on_rerouted(node)
+
     def _failure_of(self, status: int, body: bytes, outcome: Outcome) -> RequestFailure:
         return self._context.failure_of_response(self.node, self.prepared.request, status, body, outcome)
 
@@ -174,7 +196,12 @@ class UserRequestSender:
         if not isinstance(login, Login):
             return login
         gevent.sleep(login.delay_s)
-        response = self._client.send_request(self.node, login.request, self._credentials.anonymous_headers, deadline)
+        headers = self._credentials.anonymous_headers
+        try:
+            response = self._client.send_request(self.node, login.request, headers, deadline)
+        except Rerouted as rerouted:
+            self._reroute(rerouted.node)
+            return self._send_login_if_due(rejected_headers, deadline)
         return self._credentials.finish_login(response.status_code, response.content, self.node)
 
 

@@ -37,26 +37,25 @@ from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
-from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind
 
 STOP_GRACE_S = 0.5
-LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
-"""The default time limit of a request that is not redirected. Stopping a run waits this long, plus `STOP_GRACE_S`."""
+LONGEST_REQUEST_S = 3.0
+"""A run that is stopped early waits at most this long for its requests, plus `STOP_GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
 """A run's last sample is left out if it is shorter than this and has no requests."""
 LAST_SENDS_S = TICK_S
 """An open loop may still send for this long after its window, so that a late timer leaves no request unsent."""
+_LATE_TIMEOUT_S = 1.0
+"""Thousands of requests that time out together need a moment to be counted."""
 _DRAIN_CHECK_INTERVAL_S = 0.002
 _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
 
 
 def longest_request_s(plan: RunPlan) -> float:
-    """Return the plan's time limit for a request that is not redirected. The run's end waits this long plus
-    `STOP_GRACE_S`; an early stop waits no longer than the default limit."""
-    return CONNECTION_TIMEOUT_S + plan.request_timeout_s
+    """Return how long the run's end waits for a request, besides `STOP_GRACE_S`."""
+    return plan.request_timeout_s + _LATE_TIMEOUT_S
 
 
 class EngineDefect(RuntimeError):

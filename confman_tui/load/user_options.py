@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from collections.abc import Callable
 from functools import cache
-from typing import Any
+from math import inf
+from types import SimpleNamespace
+from typing import Any, ParamSpec, TypeVar
 
 from gevent.ssl import SSLContext
 
 from confman_tui.clients.tls import TlsOptions, make_context
 from confman_tui.load.context import RunContext
+from confman_tui.load.transport.failures import failure_from_error
 from confman_tui.load.transport.node_socket import ClientOptions
+
+_Parameters = ParamSpec("_Parameters")
+_Result = TypeVar("_Result")
 
 
 def apply_plan(user: Any, context: RunContext) -> None:
@@ -18,6 +24,8 @@ def apply_plan(user: Any, context: RunContext) -> None:
     own TLS context factory if it has one, and its own timeout when run by the ``locust`` command."""
     if not context.stock:
         user.network_timeout, user.insecure = context.plan.request_timeout_s, context.plan.tls.insecure
+    if user.connection_timeout == inf:
+        user.connection_timeout = user.network_timeout  # Locust's own client needs a finite one
     if user.ssl_context_factory is None:
         own = user.insecure and context.stock
         user.ssl_context_factory = _insecure_tls_context if own else context.ssl_context
@@ -27,10 +35,39 @@ def client_options(user: Any, context: RunContext) -> ClientOptions:
     headers = dict(user.default_headers or {})
     if user.client.auth_header:
         headers["Authorization"] = user.client.auth_header
-    options = ClientOptions(
-        context.max_body_bytes, user.network_timeout, user.ssl_context_factory, user.connection_timeout, headers
+    tls = user.ssl_context_factory
+    if tls not in (context.ssl_context, _insecure_tls_context):
+        tls = _guarded_tls_factory(tls)
+    return ClientOptions(
+        max_body_bytes=context.max_body_bytes,
+        timeout_s=float(user.network_timeout),
+        tls=tls,
+        connect_timeout_s=inf if user.connection_timeout is None else float(user.connection_timeout),
+        headers=headers,
+        proxy=(str(user.proxy_host), user.proxy_port) if user.proxy_host else None,
+        while_connecting=context.pending_connections.watch,
     )
-    return replace(options, proxy=(user.proxy_host, user.proxy_port)) if user.proxy_host else options
+
+
+def failing_the_request(hook: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
+    """Wrap a subclass's code that runs within a request, so that its exception is not taken for a bug of ours."""
+
+    def call(*arguments: _Parameters.args, **keywords: _Parameters.kwargs) -> _Result:
+        try:
+            return hook(*arguments, **keywords)
+        except Exception as error:
+            raise failure_from_error(error) from None
+
+    return call
+
+
+def _guarded_tls_factory(factory: Callable[[], Any]) -> Callable[[], Any]:
+    """Return a subclass's ``ssl_context_factory`` so that a mistake in it, or in its context, fails the request."""
+
+    def make_guarded_context() -> Any:
+        return SimpleNamespace(wrap_socket=failing_the_request(factory().wrap_socket))
+
+    return failing_the_request(make_guarded_context)
 
 
 @cache

@@ -6,7 +6,7 @@ namespace and key), BENCH_NAMESPACES (a JSON list, or separated by commas) and B
 After a failed request a user backs off for 100 to 250 ms, like a real client, instead of spinning on refused
 connections. The back-off ends as soon as the health polls route the user to another node. While no leader is known,
 writers keep trying the last leader, so that an outage shows as failed requests and not as silence. A throttled user
-keeps its pace.
+keeps its pace. A request that is still connecting when the polls choose another node goes there instead.
 
 Each request, even a redirected one, counts once. With a locustfile or the ``locust`` command it is one request event,
 whose exception is a `RequestFailure`. In Locust's statistics a read is a GET and a write a PUT, whatever the system
@@ -31,6 +31,7 @@ from locust.exception import StopUser
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import EXIT_USAGE, UsageError
+from confman_tui.core.supervision import report_if_bug
 from confman_tui.load import context
 from confman_tui.load.context import RunContext
 from confman_tui.load.locust_support import locust_hacks
@@ -38,13 +39,13 @@ from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
+from confman_tui.load.rerouting import TARGET_CHECK_EVERY_S
 from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.targets import Route
+from confman_tui.load.targets import Route, Targets
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
-from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
-from confman_tui.load.user_options import apply_plan, client_options
+from confman_tui.load.user_options import apply_plan, client_options, failing_the_request
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems.plugins.guard import PluginCallError
@@ -52,11 +53,12 @@ from confman_tui.systems.plugins.guard import PluginCallError
 _, READ_NAME = LOCUST_ROWS[OperationKind.GET]
 _, WRITE_NAME = LOCUST_ROWS[OperationKind.PUT]
 NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
+CONNECTION_TIMEOUT_S = 1.0
+"""A ``connection_timeout`` for subclasses that want a short one."""
 MAX_REDIRECTS = 2
 """The redirect limit for subclasses that let Locust's own client follow redirects."""
 PAUSE_S = (0.1, 0.25)
 """The minimum and maximum back-off after a failed request."""
-_TARGET_CHECK_EVERY_S = 0.02
 _OUTAGE_CAUSES = frozenset(
     (Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.NO_LEADER, Cause.NOT_REPLICATED, Cause.REDIRECTED_AGAIN)
 )
@@ -70,8 +72,9 @@ class ConfmanUser(FastHttpUser):
 
     abstract = True
     host = "http://127.0.0.1:6100"
-    connection_timeout = CONNECTION_TIMEOUT_S
     network_timeout = NETWORK_TIMEOUT_S
+    connection_timeout = inf
+    """The limit of a whole request, `network_timeout`, covers connecting. A subclass may set a shorter one for that."""
     # Locust's own client is left to the tasks of subclasses: it takes no key elsewhere, and checks certificates
     max_redirects = 0
     insecure = False
@@ -91,7 +94,10 @@ class ConfmanUser(FastHttpUser):
         self.number = shared.user_numbers.allocate()
         shared.node_getters[self.number] = lambda: self.node
         options = client_options(self, shared)
-        self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
+        is_overridden = getattr(self.is_answered_by, "__func__", None) is not _OWN_BODY_CHECK
+        check_body = failing_the_request(lambda body: bool(self.is_answered_by(body))) if is_overridden else None
+        client = shared.client_for_user(options)
+        self._sender = UserRequestSender(shared, options, check_body, client, partial(setattr, self, "node"))
         # For subclasses: the current request, or the latest one.
         self.node = ""
         """The base URL of the node that the current request was sent to, before any redirect."""
@@ -123,8 +129,15 @@ class ConfmanUser(FastHttpUser):
         return self._sender.redirect
 
     def is_answered_by(self, body: bytes | None) -> bool:
-        """Return whether the body of a 200 holds the current request's expected result. Subclasses may check more."""
-        return self._sender.prepared.is_in(body)
+        """Return whether the body of a 200 holds the current request's expected result. Subclasses may check more;
+        an exception of theirs fails the request."""
+        prepared = self._sender.prepared
+        try:
+            return prepared.is_in(body)
+        except Exception as error:
+            if body is self._sender.body:  # anything else came from the subclass
+                report_if_bug(error)
+            raise
 
     def wait_time(self) -> float:
         if self.shared.schedule is not None:
@@ -147,6 +160,7 @@ class ConfmanUser(FastHttpUser):
         """Close the connections: Locust leaves them to the garbage collector."""
         self.shared.stalls.on_user_stopped(self.number, now())
         self.shared.node_getters.pop(self.number, None)
+        self.shared.pending_connections.better_nodes.pop(gevent.getcurrent(), None)
         self.shared.user_numbers.release(self.number)
         self._sender.close()
         self.client.client.close()
@@ -154,6 +168,8 @@ class ConfmanUser(FastHttpUser):
     def _send_until_stopped(self) -> None:
         """Do what Locust's task loop does for a single task, at a fraction of its cost."""
         numbers = self.shared.user_numbers
+        if self.shared.balancer is None:
+            self.shared.pending_connections.better_nodes[gevent.getcurrent()] = self._better_node
         self.shared.users_exist.set()
         if self.shared.schedule is None:  # in an open loop, the users wait for their first request instead
             self.shared.load_begun.wait()
@@ -215,6 +231,16 @@ class ConfmanUser(FastHttpUser):
         self._report_request_end(kind, due, failure)
         if failure is not None:
             self._handle_failure(failure, route, started)
+
+    def _better_node(self, targets: Targets) -> str | None:
+        """Return where the polls would send the request that is still connecting; None if that is the same node."""
+        pending = self._sender.node
+        if self._sender.redirect is None:
+            route = self.shared.read_route if self.write is None else self.shared.write_route
+            node = route(targets, self.number)
+        else:  # the redirect has named the leader, which a node may know sooner than the polls
+            node = pending if pending in targets.ready else targets.leader
+        return None if node == pending else node
 
     def _report_unbuilt_request(self, failure: RequestFailure) -> None:
         """Count a request that the plug-in could not build as failed, and back off."""
@@ -340,15 +366,19 @@ class ConfmanUser(FastHttpUser):
             node = route(shared.board.current, self.number)
             if node is not None or shared.stopping:
                 return node
-            gevent.sleep(_TARGET_CHECK_EVERY_S)
+            gevent.sleep(TARGET_CHECK_EVERY_S)
 
     def _back_off(self, route: Route, failed_node: str) -> None:
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:
-            gevent.sleep(min(left, _TARGET_CHECK_EVERY_S))
+            gevent.sleep(min(left, TARGET_CHECK_EVERY_S))
             if shared.balancer is None and route(shared.board.current, self.number) not in (None, failed_node):
                 return
+
+
+_OWN_BODY_CHECK = ConfmanUser.is_answered_by
+"""Kept here, because a locustfile may replace the method in the class itself."""
 
 
 class WriteUser(ConfmanUser):

@@ -61,11 +61,12 @@ class _GrpcConnection(NodeSocket):
                 if self._channel.reusable:
                     return
         try:
-            self.open()
-            self._channel = Channel(self._max_body_bytes)
-            self.send(self._channel.preface(), deadline)
-            while not self._channel.ready:
-                self._process_incoming(deadline)
+            with self.connecting(deadline):
+                self.open()
+                self._channel = Channel(self._max_body_bytes)
+                self.send(self._channel.preface(), deadline)
+                while not self._channel.ready:
+                    self._process_incoming(deadline)
         except (OSError, GrpcError) as error:
             raise NotProcessedError("no connection") from error
 

@@ -81,7 +81,8 @@ class _HttpConnection(NodeSocket):
         try:
             # an idle connection that is readable was closed, or brings what belongs to no request
             if self.socket is None or self.is_readable():
-                self.open()
+                with self.connecting(deadline):
+                    self.open()
                 self._parser = httptools.HttpResponseParser(self)
             self.send(start + lines + end, deadline)
             return self._read_response(deadline)

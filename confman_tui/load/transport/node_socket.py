@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 import select
 import socket
-from collections.abc import Callable, Mapping
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, field
 from math import inf
 from time import perf_counter
@@ -26,7 +28,11 @@ PRIVATE_NAMES = tuple(
 )
 require_private_names("geventhttpclient", PRIVATE_NAMES, oldest="2.6.1", newest="2.7")
 
-CONNECTION_TIMEOUT_S = 1.0
+_FIRST_ATTEMPT_S = 1.0
+"""How long each of a host's several IP addresses may stay silent at first, before the next one is tried."""
+_ATTEMPT_S = 2.0
+"""After this long, a new socket replaces a silent one. The kernel repeats its SYN after 1 s, but then ever more rarely,
+so that a node which is reachable again would be reached seconds late."""
 _RECEIVE_BYTES = 64 * 1024
 _poll = get_original("select", "poll")
 """The standard library's ``poll``, because gevent's monkey-patched version would yield to other users."""
@@ -41,18 +47,41 @@ class ClientOptions:
     max_body_bytes: int
     timeout_s: float
     tls: Callable[[], Any]
-    connect_timeout_s: float = CONNECTION_TIMEOUT_S
+    connect_timeout_s: float = inf
+    """A limit for connecting, in addition to the request's deadline."""
     headers: Mapping[str, str] = field(default_factory=dict)
     proxy: tuple[str, int] | None = None
+    while_connecting: Callable[[], AbstractContextManager[None]] = nullcontext
+    """Returns the context in which a connection is opened, which may interrupt that."""
 
 
 class _SocketOpener(ConnectionPool):
     """Opens sockets. Of a host's IP addresses, the one that last accepted a connection is tried first, so that errors
-    come from that address and not from one where the node never listened."""
+    come from that address and not from one where the node never listened. Silent addresses are tried last."""
 
     tls_context: Any = None
     uses_proxy_tunnel = False
     _last_good_address: Any = None
+
+    _has_several_addresses = False
+    _has_timed_out = False
+    _has_reached_node = False
+
+    def __init__(self, *arguments: Any, **keywords: Any) -> None:
+        super().__init__(*arguments, **keywords)
+        self._unanswered_attempts = Counter[Any]()
+        """By address, since its last answer."""
+
+    def open_socket(self) -> Any:
+        """Try the addresses for as long as the node may be at a silent one. The caller sets the time limit."""
+        while True:
+            self._has_timed_out = False
+            self._has_reached_node = False
+            try:
+                return self.get_socket()
+            except OSError:
+                if self._has_reached_node or not self._has_timed_out:
+                    raise
 
     def _resolve(self) -> list[Any]:
         host, port = self._connection_host, self._connection_port
@@ -60,16 +89,48 @@ class _SocketOpener(ConnectionPool):
             # gevent would hand even an address to a thread, which adds milliseconds to the request
             return list(_getaddrinfo(host.encode(), port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST))
         except socket.gaierror:
-            return sorted(super()._resolve(), key=lambda info: bool(info[-1] != self._last_good_address))
+            found = sorted(super()._resolve(), key=lambda info: self._rank_of(info[-1]))
+            self._has_several_addresses = len(found) > 1
+            return found
+
+    def _rank_of(self, address: Any) -> tuple[int, bool]:
+        return self._unanswered_attempts[address], address != self._last_good_address
 
     def _connect_socket(self, sock: Any, address: Any) -> Any:
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        sock.connect(address)
-        self._last_good_address = address
+        self._connect_tcp(sock, address)
+        sock.settimeout(None)
         if self.uses_proxy_tunnel:
             self._setup_proxy(sock)
-        tls = self.tls_context
-        return sock if tls is None else tls.wrap_socket(sock, server_hostname=self._request_host)
+        if self.tls_context is None:
+            return sock
+        secure = self.tls_context.wrap_socket(sock, server_hostname=self._request_host, do_handshake_on_connect=False)
+        try:
+            secure.do_handshake()
+        except BaseException:
+            secure.close()
+            raise
+        return secure
+
+    def _connect_tcp(self, sock: Any, address: Any) -> None:
+        is_first_of_several = self._has_several_addresses and not self._unanswered_attempts[address]
+        sock.settimeout(_FIRST_ATTEMPT_S if is_first_of_several else _ATTEMPT_S)
+        self._unanswered_attempts[address] += 1  # beforehand, because the caller's limit may end the attempt
+        try:
+            sock.connect(address)
+        except TimeoutError:
+            self._has_timed_out = True
+            raise
+        except OSError:
+            self._note_answer(address)
+            raise
+        self._last_good_address = address
+        self._note_answer(address)
+
+    def _note_answer(self, address: Any) -> None:
+        del self._unanswered_attempts[address]
+        if address == self._last_good_address:
+            self._has_reached_node = True
 
 
 class NodeSocket:
@@ -79,13 +140,9 @@ class NodeSocket:
         parts = urlsplit(node)
         self.secure = parts.scheme == "https"
         address = parts.hostname or "", parts.port or (443 if self.secure else 80)
-        self._pool = _SocketOpener(
-            *(options.proxy or address),
-            *address,
-            size=1,
-            connection_timeout=options.connect_timeout_s,
-            network_timeout=options.timeout_s,
-        )
+        self._pool = _SocketOpener(*(options.proxy or address), *address, size=1, network_timeout=options.timeout_s)
+        self._connect_timeout_s = options.connect_timeout_s
+        self._while_connecting = options.while_connecting
         if self.secure:
             self._pool.tls_context, self._pool.uses_proxy_tunnel = options.tls(), options.proxy is not None
         self.host = parts.netloc.rpartition("@")[2]
@@ -97,10 +154,23 @@ class NodeSocket:
         self._timer: Any = None
         self._timer_due = self._deadline = inf
 
+    @contextmanager
+    def connecting(self, deadline: float) -> Iterator[None]:
+        """Limit the time for `open` and any further handshake. Raises TimeoutError."""
+        # Not an OSError until it is out of the pool, which would go on to the next address.
+        limit = gevent.Timeout(min(self._connect_timeout_s, _seconds_left_or_raise(deadline)))
+        try:
+            with limit, self._while_connecting():
+                yield
+        except gevent.Timeout as error:
+            if error is not limit:
+                raise
+            raise TimeoutError("timed out") from None
+
     def open(self) -> None:
-        """Connect, closing any previous socket. Raises OSError."""
+        """Connect, closing any previous socket. Call this within `connecting`. Raises OSError."""
         self.close()
-        sock = self.socket = self._pool.get_socket()
+        sock = self.socket = self._pool.open_socket()
         self._fd, self._hub = sock.fileno(), gevent.get_hub()
         self._poll = _poll()  # not `select`, which refuses file descriptors above 1,023
         self._poll.register(self._fd, _READABLE)

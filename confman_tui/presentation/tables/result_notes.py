@@ -25,9 +25,11 @@ from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.tree import ran_own_cluster
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
-from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
+from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting, Routing
 from confman_tui.wording.finding_text import statement_text
 
+_TIMEOUT_REACHED_SHARE = 0.99
+"""A wait of this share of the timeout has reached it: timers and saved values are rounded."""
 READ_TARGET_LABELS = {
     ReadRouting.ALL: "all nodes",
     ReadRouting.ENTRY: "the --host endpoint",
@@ -126,6 +128,20 @@ def payload_kind_note(result: ScenarioResult) -> str:
     return PAYLOAD_KIND_LABELS[kind] if result.outcome.writes_ok and kind not in (None, PayloadKind.RANDOM) else ""
 
 
+def _timeout_limit_text(result: ScenarioResult) -> str:
+    """Name the limits that can have ended the requests which timed out."""
+    if result.outcome.named:
+        return ", by the locustfile's own limits"
+    limits = []
+    timeout_s = result.request_timeout_s
+    # earlier versions gave up connecting after 1 s
+    if (result.longest_failure_s or timeout_s) >= _TIMEOUT_REACHED_SHARE * timeout_s:
+        limits.append(f"--request-timeout {timeout_s:g}s")
+    if result.routing is not Routing.HEALTHY:
+        limits.append("--keepalive")
+    return f", by {' or '.join(limits)}" if limits else ""
+
+
 def slower_failures_note(result: ScenarioResult) -> str:
     """Say that failed requests waited longer than the slowest successful one, which is all that the latencies show."""
     runs = repetitions_of(result)
@@ -133,10 +149,7 @@ def slower_failures_note(result: ScenarioResult) -> str:
     failures = sum(run.failures for run in runs)
     slowest_us = max(run.max_us or 0 for run in runs)
     timeouts = outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
-    limit = ""
-    if timeouts:
-        limit = "the locustfile's own limits" if outcome.named else f"--request-timeout {result.request_timeout_s:g}s"
-        limit = f" ({timeouts:,} timed out, by {limit})"
+    limit = f" ({timeouts:,} timed out{_timeout_limit_text(result)})" if timeouts else ""
     # earlier versions did not record the wait
     waited_s = result.longest_failure_s or (result.request_timeout_s if timeouts and not outcome.named else None)
     longest_s = waited_s or (result.stall.seconds if result.stall and result.stall.seconds >= 1.0 else 0.0)

@@ -12,6 +12,7 @@ from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
 from confman_tui.results.model import Trend
+from confman_tui.settings.scenarios import Routing
 from confman_tui.wording.verdicts import run_note
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
@@ -259,6 +260,20 @@ def test_timeouts_are_named_with_the_setting_that_makes_them():
         in_pipe(slow)
     )
     assert "--request-timeout" not in in_pipe(result_samples.result())
+
+
+@pytest.mark.parametrize(
+    ("routing", "waited_s", "limits"),
+    [
+        (Routing.HEALTHY, 1.0, ""),
+        (Routing.PINNED, 1.0, ", by --keepalive"),
+        (Routing.PINNED, 30.0, ", by --request-timeout 30s or --keepalive"),
+    ],
+)
+def test_a_timeout_that_no_request_reached_is_not_named(routing, waited_s, limits):
+    outcome = result_samples.outcome(requests=40, failures=40, failures_by_cause={Cause.TIMEOUT: 40}, writes_ok=0)
+    result = result_samples.result(outcome=outcome, request_timeout_s=30.0, longest_failure_s=waited_s, routing=routing)
+    assert f"(40 timed out{limits})" in unwrapped(in_pipe(result))
 
 
 def test_the_durability_of_the_demo_clusters_writes_is_stated_below_its_metrics():
