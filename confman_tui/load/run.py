@@ -212,12 +212,12 @@ class Run(BaseRun):
         """Stop the load. However late this is called, no request of an open loop was due after the planned end."""
         schedule = self._context.schedule
         if schedule is None:
-            self._recorder.end_window(now(), self._context)
+            self._recorder.end_window(now())
         else:
             planned_end = self._window.planned_end
             stopped_at = min(now(), planned_end) if self._stop_requested.is_set() else planned_end
             schedule.end_at(stopped_at)
-            self._recorder.end_window(stopped_at, self._context)
+            self._recorder.end_window(stopped_at)
             wait_until(LAST_SENDS_S, lambda: not schedule.not_started(stopped_at))
         self._context.stop()
 
@@ -284,7 +284,6 @@ class Run(BaseRun):
                 self._apply_requested_users()
                 self._user_count = min(self._runner.user_count, self._max_user_count)
             self._recorder.mark_reads(at)
-            self._recorder.read_backlog(at, self._context)
             self._settle_write_log()
             if oldest_s(self._context.in_flight, at) > self._stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")

@@ -34,8 +34,8 @@ def run_on(takes, line, folder):
     return reported, timed.log
 
 
-def assert_agrees(reported, log, *, warmup_s=0, duration_s=4, falls_behind=False):
-    expected = figures_in(log, warmup_s=warmup_s, duration_s=duration_s, timeout_s=10, falls_behind=falls_behind)
+def assert_agrees(reported, log, *, warmup_s=0, duration_s=4, **limits):
+    expected = figures_in(log, warmup_s=warmup_s, duration_s=duration_s, timeout_s=10, **limits)
     for name in ("requests", "failures", "rps"):
         assert reported[name] == pytest.approx(expected[name], rel=0.03), name
     assert reported["p50_us"] == pytest.approx(expected["p50_us"], rel=0.03, abs=20_000)
@@ -46,7 +46,7 @@ def assert_agrees(reported, log, *, warmup_s=0, duration_s=4, falls_behind=False
 def test_an_open_loop_on_a_queue_has_the_rate_that_the_server_served(tmp_path, workers):
     line = f"--scenario read-10u --rate 70 --warmup 1 --duration 4 --request-timeout 10s {workers}"
     reported, log = run_on(queue(50), line, tmp_path)
-    assert_agrees(reported, log, warmup_s=1, falls_behind=True)
+    assert_agrees(reported, log, warmup_s=1, max_rps=50)
     assert (reported["requests"], reported["not_started"], reported["window_s"]) == (280, 0, pytest.approx(4))
     *_, of_locust = csv.DictReader(next(tmp_path.glob("results/*_stats.csv")).read_text().splitlines())
     assert float(of_locust["Requests/s"]) == pytest.approx(50, rel=0.03)

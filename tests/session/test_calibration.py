@@ -33,25 +33,26 @@ async def run_on(takes, line, *others):
 
 
 def random_server(kind, chance, *, rate, warmup_s, duration_s):
-    """Return (its rule, whether an open loop ends with a growing backlog)."""
+    """Return (its rule, the limits of what it can deliver)."""
     usual_s = chance.uniform(0.05, 0.3)
     end_s = warmup_s + duration_s
     match kind:
         case "constant":
-            return constant(chance.choice([usual_s, 5 * usual_s])), False
+            return constant(chance.choice([usual_s, 5 * usual_s])), {}
         case "long tail":
-            return lambda at_s, number: min(2.0, usual_s * chance.lognormvariate(0, 1)), False
+            return lambda at_s, number: min(2.0, usual_s * chance.lognormvariate(0, 1)), {}
         case "queue":
-            share = chance.choice([0.75, 0.9, 1.3])
-            return queue(share * (rate or 40)), share < 1
+            max_rps = chance.choice([0.75, 0.9, 1.3]) * (rate or 40)
+            return queue(max_rps), {"max_rps": max_rps}
         case "hang":
-            return one_hangs(chance.uniform(0, end_s), chance.choice([2.5, 6]), otherwise=usual_s), False
+            return one_hangs(chance.uniform(0, end_s), chance.choice([2.5, 6]), otherwise=usual_s), {}
         case "outage" if chance.random() < 0.5:
-            return all_hang(end_s - chance.uniform(1, 3), end_s + 1, otherwise=usual_s), True
+            from_s = end_s - chance.uniform(1, 3)
+            return all_hang(from_s, end_s + 1, otherwise=usual_s), {"hangs_from_s": from_s}
         case "outage":
-            return chance.choice([all_hang, all_fail])(0.5, 2.5, otherwise=usual_s), False
+            return chance.choice([all_hang, all_fail])(0.5, 2.5, otherwise=usual_s), {}
         case "fast errors":
-            return lambda at_s, number: -0.001 if chance.random() < 0.2 else usual_s, False
+            return lambda at_s, number: -0.001 if chance.random() < 0.2 else usual_s, {}
 
 
 @pytest.mark.parametrize(
@@ -64,19 +65,23 @@ async def test_a_random_load_on_a_random_server_has_the_figures_of_the_servers_l
     chance = random.Random(f"{server} {loop} {seed}")
     rate = chance.randint(20, 50) if loop == "open" else None
     times = {"warmup_s": chance.choice([0, 2]), "duration_s": chance.randint(5, 7)}
-    takes, has_growing_backlog = random_server(server, chance, rate=rate, **times)
-    load = f"--rate {rate} --users 250" if rate else f"--users {chance.randint(2, 10)}"
+    takes, limits = random_server(server, chance, rate=rate, **times)
+    users = chance.randint(2, 80 if server == "queue" else 10)
+    load = f"--rate {rate} --users 250" if rate else f"--users {users}"
     scenario = chance.choice(["write-stress-10u", "read-10u", "mixed-10u --writes leader"])
     line = f"--scenario {scenario} {load} --warmup {times['warmup_s']} --duration {times['duration_s']}"
     ended, log = await run_on(takes, f"{line} --request-timeout 5s")
 
-    expected = figures_in(log, timeout_s=5, falls_behind=bool(rate) and has_growing_backlog, **times)
+    expected = figures_in(log, timeout_s=5, **limits, **times)
+    tolerance = 0.03
+    if server == "outage":  # the requests that were in flight at its edge may count for either side
+        tolerance += min(entry.took_s for entry in log if not entry.is_error) / times["duration_s"]
     saved, _ = read_summary(Path(ended.result.files[-1]))
     for reported in (*ended.document["scenarios"], scenario_document(saved)):
         assert reported["window_s"] == pytest.approx(times["duration_s"], abs=1e-3)
         assert (reported["requests"], reported["failures"]) == (expected["requests"], expected["failures"])
         for name in ("rps", "read_rps", "write_rps"):
-            assert reported[name] == pytest.approx(expected[name], abs=0.03 * expected["rps"]), name
+            assert reported[name] == pytest.approx(expected[name], abs=tolerance * expected["rps"]), name
         for name in ("p50_us", "p99_us", "max_us"):
             assert reported[name] == pytest.approx(expected[name], abs=NETWORK_US), name
         for parts in (reported["by_node"], reported["operations"].values()):
@@ -93,6 +98,9 @@ async def test_a_random_load_on_a_random_server_has_the_figures_of_the_servers_l
         (lambda: queue(48), "--rate 50 --duration 5", 48),
         (lambda: queue(50), "--rate 100 --duration 3 --warmup 2 --request-timeout 10s", 50),
         (lambda: queue(50), "--rate 100 --duration 3 --warmup 2 --users 10", 50),
+        (lambda: queue(50), "--users 80 --duration 4 --request-timeout 8s", 50),
+        (lambda: queue(50), "--users 100 --duration 15 --request-timeout 8s", 50),
+        (lambda: queue(50, refuses_after_s=1), "--rate 100 --duration 4", 50),
         (lambda: all_hang(0.5, 3, otherwise=0.005), "--rate 50 --duration 5 --warmup 3", 50),
         (lambda: all_hang(0.5, 3, otherwise=0.015), "--rate 50 --duration 5 --warmup 3 --users 1", 50),
     ],
@@ -104,6 +112,9 @@ async def test_a_random_load_on_a_random_server_has_the_figures_of_the_servers_l
         "slight overload",
         "warm queue",
         "few users",
+        "80 users",
+        "100 users",
+        "sheds load",
         "warm-up hung",
         "warm-up unsent",
     ],

@@ -56,11 +56,13 @@ def every(nth, seconds, *, otherwise):
     return lambda at_s, number: otherwise if number % nth else seconds
 
 
-def queue(per_second):
+def queue(per_second, *, refuses_after_s=math.inf):
     free_at_s = 0.0
 
     def takes(at_s, number):
         nonlocal free_at_s
+        if free_at_s - at_s > refuses_after_s:
+            return -0.001
         free_at_s = max(free_at_s, at_s) + 1 / per_second
         return free_at_s - at_s
 
@@ -80,25 +82,28 @@ def all_fail(from_s, until_s, *, otherwise):
     return lambda at_s, number: -0.01 if from_s <= at_s < until_s else otherwise
 
 
-def figures_in(log, *, warmup_s, duration_s, timeout_s, falls_behind):
+def figures_in(log, *, warmup_s, duration_s, timeout_s, max_rps=math.inf, hangs_from_s=math.inf):
     """Return the run's figures under their names in the JSON. An open loop must have had a user for each request.
-    ``falls_behind``: the server can't serve the open loop's rate at the end."""
+    The throughput is the demand, as far as the server's rule lets it deliver: at most ``max_rps``, and nothing of what
+    arrives after ``hangs_from_s``."""
     own = [entry for entry in log if entry.arrived_s >= warmup_s - _FIRST_CONNECTION_S]
 
     def successes(entries):
         return [entry for entry in entries if not entry.is_error and entry.took_s < timeout_s]
 
-    served = successes(own)
-    if falls_behind:
-        served = [entry for entry in successes(log) if 0 <= entry.arrived_s + entry.took_s - warmup_s < duration_s]
+    served = [entry for entry in successes(own) if entry.arrived_s < hangs_from_s]
+    rps = min(len(served) / duration_s, max_rps)
     latencies_us = sorted(entry.took_s * 1e6 for entry in successes(own))
-    writes = sum(entry.is_write for entry in served)
+    # A queue serves in order, so the operations' shares are those of the first requests.
+    in_order = served if rps < max_rps else [entry for entry in log if entry.arrived_s + entry.took_s >= warmup_s]
+    delivered = successes(in_order)[: round(rps * duration_s)]
+    write_share = sum(entry.is_write for entry in delivered) / len(delivered)
     return {
         "requests": len(own),
         "failures": len(own) - len(latencies_us),
-        "rps": len(served) / duration_s,
-        "write_rps": writes / duration_s,
-        "read_rps": (len(served) - writes) / duration_s,
+        "rps": rps,
+        "write_rps": rps * write_share,
+        "read_rps": rps * (1 - write_share),
         "p50_us": latencies_us[math.ceil(len(latencies_us) * 50 / 100) - 1],
         "p99_us": latencies_us[math.ceil(len(latencies_us) * 99 / 100) - 1],
         "max_us": latencies_us[-1],

@@ -95,7 +95,7 @@ class Meter:
     def end_window(self, **_: Any) -> None:
         """Note that Locust stops the users now. A process without any, such as the master, has no say in that."""
         if self._first_user_at is not None:
-            self.recorder.end_window(now(), self)
+            self.recorder.end_window(now())
 
     def load_end(self, started: float) -> LoadEnd:
         after_s = None if self._first_user_at is None else max(0.0, self._first_user_at - started)

@@ -45,10 +45,22 @@ class LatencyCounts:
             bucket = value & _BUCKET_MASKS[value.bit_length()]
             counts[bucket] = count_of(bucket, 0) + count
 
+    def remove(self, counts_by_us: Mapping[int, int]) -> None:
+        """Take out latencies that were added. `max_us` stays as it is."""
+        removed = LatencyCounts()
+        removed.add(counts_by_us)
+        self._counts -= removed._counts
+        self.total = self._counts.total()
+
     @property
     def max_us(self) -> int | None:
         """The exact maximum latency in µs; None if nothing was counted."""
         return self._max_us if self.total else None
+
+    @property
+    def mean_us(self) -> float:
+        """The mean latency in µs, at most 0.1 % too low; 0 if nothing was counted."""
+        return sum(bucket * count for bucket, count in self._counts.items()) / (self.total or 1)
 
     @classmethod
     def merged(cls, *parts: LatencyCounts) -> LatencyCounts:

@@ -18,7 +18,6 @@ class LoadEnd(Struct, frozen=True):
     first_user_after_s: Seconds | None = None
     """How long after the run's start a locustfile's load began. None: it never did, or the users waited for the run."""
     never_sent: Annotated[int, Meta(ge=0, le=10**12)] = 0
-    backlog_was_growing: bool = False
     all_were_failing: bool = False
     """Whether requests had kept failing, and none had succeeded, for longer than the shortest downtime."""
     failed_wait_s: Seconds = 0.0
@@ -32,7 +31,6 @@ class LoadEnd(Struct, frozen=True):
         return cls(
             first_user_after_s=min(starts, default=None),
             never_sent=sum(part.never_sent for part in parts),
-            backlog_was_growing=any(part.backlog_was_growing for part in parts),
             all_were_failing=any(part.all_were_failing for part in parts),
             failed_wait_s=max((part.failed_wait_s for part in parts), default=0.0),
             cut_off_s=tuple(age_s for part in parts for age_s in part.cut_off_s),

@@ -13,12 +13,12 @@ from math import inf
 from typing import Any, Protocol
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.load.metrics.backlog import BacklogMeter
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.second_counts import (
     MAX_NUMBER,
     MAX_SLICES,
     SLICE_MS,
+    TIMED_ARRIVALS_MS,
     OperationCounts,
     SecondCounts,
     SliceCounts,
@@ -66,10 +66,6 @@ def _waiting_by_node(users: UsersState, at: float) -> dict[str, float]:
     return waiting
 
 
-def _backlog_size_and_age(users: UsersState, schedule: Schedule, at: float) -> tuple[int, float]:
-    return len(users.in_flight) + schedule.not_started(at), oldest_s(users.in_flight, at) + schedule.overdue_s(at)
-
-
 class Recorder:
     """Counts the requests of one Locust environment. Used on the thread that runs the users."""
 
@@ -79,12 +75,13 @@ class Recorder:
         self._window = MeasuredWindow(started, warmup_s)
         self._warmup_requests_before = self._window.warmup_requests_before
         self._of_warmup = Recorder(started, clock) if warmup_s else None
-        self._backlog = BacklogMeter()
-        self._backlog_was_growing = False
         self._second = SecondCounts(start=started, end=started)
         self._clock = clock
         self._slice = SliceCounts(start_ms=0)
         self._slice_ends = 0.0
+        self._slice_ends_ms = 0
+        """The same time, since the run's start."""
+        self._ok_by_slice = defaultdict[_Group, Counter[int]](Counter)
         self._recent = defaultdict[_Group, list[int]](list)
         """The latencies in µs of the successful requests that their slice does not count yet."""
         self._latencies = defaultdict[_Group, Counter[int]](Counter)
@@ -146,7 +143,6 @@ class Recorder:
             self._recent[group].append(int(response_time * 1000))
         else:
             took_us = int(response_time * 1000)
-            self._backlog.timeouts_since_success = 0
             second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
             self._recent[group].append(took_us + late_us)
 
@@ -170,8 +166,6 @@ class Recorder:
         took_us = int((took_ms or 0) * 1000)
         waited_ms = min(max(took_us + late_us, 0) // 1000, MAX_NUMBER)
         has_timed_out = failure.cause in _TIMEOUT_CAUSES
-        if has_timed_out:
-            self._backlog.timeouts_since_success += 1
         for counts in self._counts_of(group):
             counts.failed += 1
             if has_timed_out:
@@ -206,6 +200,8 @@ class Recorder:
         if self.stopped_at is not None:
             for counts in self._counts_of(group):
                 counts.ok_after_window += count
+        elif 0 <= self._slice_ends_ms <= TIMED_ARRIVALS_MS:
+            self._ok_by_slice[group][self._slice_ends_ms] += count
         if _KIND_BY_REQUEST_TYPE[request_type] in READ_KINDS:
             self._reads_ok += count
             self._slice.reads_ok += count
@@ -216,6 +212,9 @@ class Recorder:
         for group, latencies in self._recent.items():
             self._count_successes(group, len(latencies))
             self._latencies[group].update(latencies)
+            if self.stopped_at is not None:
+                for counts in self._counts_of(group):
+                    add_counts(counts.latencies_after_window, Counter(latencies))
             rounded = [us & _SLICE_MASKS[us.bit_length()] for us in latencies]
             add_counts(self._slice.latencies, Counter(rounded))
         self._recent.clear()
@@ -224,6 +223,7 @@ class Recorder:
         self._count_recent()
         number = int(at * SLICES_PER_S)
         self._slice_ends = (number + 1) / SLICES_PER_S
+        self._slice_ends_ms = round((self._slice_ends - self._window.load_began) * 1000)
         start_ms = round((number / SLICES_PER_S - self.second_start) * 1000)
         self._slice = SliceCounts(max(start_ms, -SLICE_MS))
         self._second.slices.append(self._slice)
@@ -242,26 +242,21 @@ class Recorder:
         self._reads_ok = 0
         self._reads_failed = 0
 
-    def read_backlog(self, at: float, context: UsersState) -> None:
-        """Follow an open loop's backlog; call it at regular intervals."""
-        if context.schedule is not None and at >= self._window.start:
-            self._backlog.add_reading(*_backlog_size_and_age(context, context.schedule, at))
-
-    def end_window(self, at: float, context: UsersState) -> None:
+    def end_window(self, at: float) -> None:
         """Note that the load was told to stop at this time. Only the first call counts."""
         if self.stopped_at is not None:
             return
         self._count_recent()
         self.stopped_at = at
-        if context.schedule is not None:
-            self._backlog_was_growing = self._backlog.is_growing(*_backlog_size_and_age(context, context.schedule, at))
         if self._of_warmup is not None:
-            self._of_warmup.end_window(at, context)
+            self._of_warmup.end_window(at)
 
     def reopen_window(self) -> None:
         """Note that a locustfile has started users again after it had stopped them."""
         self._count_recent()
         self.stopped_at = None
+        if self._of_warmup is not None:
+            self._of_warmup.reopen_window()
 
     def load_end(self, at: float, context: UsersState) -> LoadEnd:
         """Return what was unfinished when the last user had stopped."""
@@ -269,7 +264,6 @@ class Recorder:
             return LoadEnd()
         return LoadEnd(
             never_sent=0 if context.schedule is None else context.schedule.not_started(at),
-            backlog_was_growing=self._backlog_was_growing,
             all_were_failing=context.stalls.are_all_failing,
             failed_wait_s=context.stalls.failed_wait_s,
             cut_off_s=tuple(context.stalls.cut_off_s),
@@ -281,6 +275,10 @@ class Recorder:
             for counts in self._counts_of(group):
                 add_counts(counts.latencies, latencies)
         self._latencies.clear()
+        for group, by_slice in self._ok_by_slice.items():
+            for counts in self._counts_of(group):
+                add_counts(counts.ok_by_slice, by_slice)
+        self._ok_by_slice.clear()
         second = self._second
         second.end = at
         self._second = SecondCounts(start=at, end=at)

@@ -6,14 +6,18 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping
 
 from confman_tui.core.percentiles import MedianAndTail, PercentileFields
+from confman_tui.load.metrics.backlog import Arrivals, BacklogMeter
 from confman_tui.load.metrics.histogram import LatencyCounts, encode
 from confman_tui.load.metrics.second_counts import NO_NODE, OperationCounts
 from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
+from confman_tui.load.run_model.window import WindowTimes
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 _Key = tuple[str, OperationKind]
 _CountsByNode = Mapping[str, Mapping[OperationKind, OperationCounts]]
 _ALL_KINDS = tuple(OperationKind)
+_GROUPS_OF_KINDS = (*((kind,) for kind in OperationKind), READ_KINDS, WRITE_KINDS, _ALL_KINDS)
+"""The groups that have a throughput of their own, the small ones first."""
 
 
 class RequestSums:
@@ -23,10 +27,19 @@ class RequestSums:
         self.latencies = defaultdict[_Key, LatencyCounts](LatencyCounts)
         self.ok = Counter[_Key]()
         self.failed = Counter[_Key]()
-        self.ok_after_window = Counter[_Key]()
-        self.ok_from_warmup = Counter[_Key]()
-        """The warm-up's requests that succeeded in the measured window; they are not in `ok`."""
+        self._arrivals = defaultdict[_Key, Arrivals](Arrivals)
         self._backlog = Counter[_Key]()
+        self._backlog_of_nodes = Counter[_Key]()
+        """The same, unless a node with a queue had too few of the requests to change the throughput of the run."""
+
+    @property
+    def ok_after_window(self) -> int:
+        return sum(arrivals.after_window for arrivals in self._arrivals.values())
+
+    @property
+    def ok_from_warmup(self) -> int:
+        """The warm-up's requests that succeeded in the measured window; they are not in `ok`."""
+        return sum(arrivals.from_warmup for arrivals in self._arrivals.values())
 
     def add(self, by_node: _CountsByNode) -> None:
         for node, sent in by_node.items():
@@ -34,17 +47,36 @@ class RequestSums:
                 self.latencies[node, kind].add(counts.latencies)
                 self.ok[node, kind] += counts.ok
                 self.failed[node, kind] += counts.failed
-                self.ok_after_window[node, kind] += counts.ok_after_window
+                self._arrivals[node, kind].add(counts)
 
     def add_from_warmup(self, by_node: _CountsByNode) -> None:
         for node, sent in by_node.items():
             for kind, counts in sent.items():
-                self.ok_from_warmup[node, kind] += counts.ok - counts.ok_after_window
+                self._arrivals[node, kind].add_from_warmup(counts)
 
-    def leave_out_backlog(self) -> None:
-        """Let only as many successes count for throughput as ended in the window. These include the warm-up's, which a
-        server that queues has served first."""
-        self._backlog = self.ok_after_window - self.ok_from_warmup
+    def reopen_window(self) -> None:
+        for arrivals in self._arrivals.values():
+            arrivals.reopen_window()
+
+    def _meter(self, window: WindowTimes) -> BacklogMeter[_Key]:
+        latencies = {key: self.latencies.get(key) or LatencyCounts() for key in self._arrivals}
+        return BacklogMeter(window, self.ok, latencies, self._arrivals)
+
+    def shortfall(self, window: WindowTimes) -> int:
+        """Return the value of `RunOutcome.shortfall`."""
+        return self._meter(window).shortfall()
+
+    def leave_out_backlog(self, window: WindowTimes) -> None:
+        """Find the backlog of each operation, of the whole run, and of each node."""
+        meter = self._meter(window)
+        keys = sorted(self._arrivals)
+        for kinds in _GROUPS_OF_KINDS:
+            meter.raise_backlog(self._backlog, [(node, kind) for node, kind in keys if kind in kinds])
+        self._backlog_of_nodes = self._backlog.copy()
+        if self._backlog.total():
+            return
+        for sent_to in {node for node, _ in keys}:
+            meter.raise_backlog(self._backlog_of_nodes, [(node, kind) for node, kind in keys if node == sent_to])
 
     def merged(self, other: RequestSums) -> RequestSums:
         whole = RequestSums()
@@ -54,8 +86,8 @@ class RequestSums:
             )
         whole.ok = self.ok + other.ok
         whole.failed = self.failed + other.failed
-        whole.ok_after_window = self.ok_after_window + other.ok_after_window
-        whole.ok_from_warmup = self.ok_from_warmup + other.ok_from_warmup
+        for key in self._arrivals | other._arrivals:
+            whole._arrivals[key] = Arrivals.merged(part._arrivals[key] for part in (self, other))
         return whole
 
     def _keys_of(self, kinds: Collection[OperationKind], node: str | None) -> list[_Key]:
@@ -70,7 +102,8 @@ class RequestSums:
         return LatencyCounts.merged(*(self.latencies[key] for key in self._keys_of(kinds, node)))
 
     def _backlog_of(self, kinds: Collection[OperationKind], node: str | None) -> int:
-        return sum(self._backlog[key] for key in self._keys_of(kinds, node))
+        backlog = self._backlog if node is None else self._backlog_of_nodes
+        return sum(backlog[key] for key in self._keys_of(kinds, node))
 
     def by_operation(self) -> dict[OperationKind, OperationOutcome]:
         sent = {kind for _, kind in self.latencies}

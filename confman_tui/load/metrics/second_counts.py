@@ -25,6 +25,8 @@ MAX_SLICES = 100
 """A second has ten or eleven slices, and more only if its process was blocked."""
 MAX_NUMBER = 10**9
 SLICE_MS = 100
+TIMED_ARRIVALS_MS = 60_000
+"""For this long after a run's start, successes are also counted in `OperationCounts.ok_by_slice`."""
 
 Number = Annotated[int, Meta(ge=0, le=MAX_NUMBER)]
 """A count, a user's number or a time in ms, within the bounds that the master accepts."""
@@ -40,6 +42,9 @@ Latencies = Annotated[
 """How many requests took each number of µs."""
 WorkerTimeShares = Annotated[dict[Text, Annotated[float, Meta(ge=0, le=1e6)]], Meta(max_length=1)]
 """Maps the reporting worker's name to its share of one core, or to the share of time that it waited for a core."""
+CountsBySlice = Annotated[
+    dict[Annotated[int, Meta(ge=0, le=TIMED_ARRIVALS_MS)], Number], Meta(max_length=2 * TIMED_ARRIVALS_MS // SLICE_MS)
+]
 FailureKey = tuple[OperationKind, Cause, Text]
 """The operation, why it failed, and the normalised text."""
 
@@ -67,6 +72,10 @@ class OperationCounts(Struct, array_like=True):
     """How many of the successful requests ended after the load was told to stop."""
     timeouts: Latencies = {}
     """How long the failed requests that timed out had waited, rounded down to whole milliseconds."""
+    latencies_after_window: Latencies = {}
+    """Those of ``latencies`` that ended after the load was told to stop."""
+    ok_by_slice: CountsBySlice = {}
+    """The successes that ended while the load went on, by the end of their slice in ms since the run's start."""
 
     @property
     def ok(self) -> int:
@@ -254,6 +263,8 @@ def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, Oper
         whole.untimed += counts.untimed
         whole.ok_after_window += counts.ok_after_window
         add_counts(whole.timeouts, counts.timeouts)
+        add_counts(whole.latencies_after_window, counts.latencies_after_window)
+        add_counts(whole.ok_by_slice, counts.ok_by_slice)
 
 
 def _shift_replies(replies: Iterable[ServerReply], offset_s: float) -> tuple[ServerReply, ...]:

@@ -13,6 +13,7 @@ from confman_tui.load.metrics.load_end import NOTHING_UNFINISHED, LoadEnd
 from confman_tui.load.metrics.request_sums import RequestSums, percentile_fields
 from confman_tui.load.metrics.second_counts import (
     FailureKey,
+    OperationCounts,
     SecondCounts,
     add_counts,
 )
@@ -24,7 +25,7 @@ from confman_tui.load.run_model.outcome import (
     UncorrectedLatencies,
 )
 from confman_tui.load.run_model.sample import SecondSample
-from confman_tui.load.run_model.window import MeasuredWindow
+from confman_tui.load.run_model.window import MeasuredWindow, WindowTimes
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
@@ -98,7 +99,11 @@ class RunTotals:
         elif second.of_warmup is not None:
             self._after_opening.add_from_warmup(second.of_warmup.by_node)
             self._members.add_from_warmup(second.of_warmup.by_member)
+            self._named.add_from_warmup(_by_name(second.of_warmup))
             sample = replace(sample, without_warmup=sample_of(measured, is_warmup=False))
+        if second.stopped_at is None:  # a locustfile may have stopped its users, and started others
+            for sums in (self._opening, self._after_opening, self._members, self._named):
+                sums.reopen_window()
         if sample.p99_us is not None:
             self._recent_p99_us.append(sample.p99_us)
             self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
@@ -107,7 +112,7 @@ class RunTotals:
     def _add_requests(self, second: SecondCounts, sums: RequestSums) -> None:
         sums.add(second.by_node)
         self._members.add(second.by_member)
-        self._named.add({name: {_ANY_KIND: counts} for name, counts in second.named.items()})
+        self._named.add(_by_name(second))
         self._uncorrected.add(second.uncorrected)
         self._redirects.add(second.redirects)
         self._redirected += second.redirected
@@ -126,20 +131,28 @@ class RunTotals:
         """Return the totals of a run whose last request ``ended``, with no result files: the caller fills those in."""
         window = self.window
         sums = self._after_opening if window.warmup_s else self._opening.merged(self._after_opening)
-        if end.backlog_was_growing:
-            sums.leave_out_backlog()
-            self._members.leave_out_backlog()
         ended = max(ended, window.load_began)
         started = min(window.start, ended)
         first_user_at = window.load_began + (end.first_user_after_s or 0.0)
         stopped_at = min(self._stopped_at or ended, ended)
+        window_start = max(started, first_user_at)
+        times = WindowTimes(
+            first_user_s=first_user_at - window.load_began,
+            start_s=window_start - window.load_began,
+            length_s=round(max(0.0, stopped_at - window_start), 6),
+            is_open_loop=self._open_loop,
+        )
+        for part in (sums, self._members, self._named):
+            part.leave_out_backlog(times)
         outcome = self._outcome_of(sums, started, ended, stopped_early=stopped_early)
         p99_us = (outcome.uncorrected or outcome).p99_us
         outcome = replace(
             outcome,
-            window_s=round(max(0.0, stopped_at - max(started, first_user_at)), 6),
+            window_s=times.length_s,
             final_wait_s=round(ended - stopped_at, 6),
-            ok_from_warmup=sums.ok_from_warmup.total(),
+            ok_from_warmup=sums.ok_from_warmup,
+            ok_after_window=sums.ok_after_window,
+            shortfall=sums.shortfall(times),
             not_started=max(self._not_started, end.never_sent),
             hung_requests=end.hung_requests(p99_us),
             stall_unfinished=end.has_unfinished_stall(p99_us),
@@ -196,7 +209,7 @@ class RunTotals:
             return None
         first = self._opening.latencies_of()
         rest = self._after_opening.latencies_of()
-        ended_in_rest = self._after_opening.ok.total() - self._after_opening.ok_after_window.total()
+        ended_in_rest = self._after_opening.ok.total() - self._after_opening.ok_after_window
         rest_percents = percentiles_us(rest, (50.0, 99.0))
         return OpeningSeconds(
             seconds=seconds,
@@ -208,6 +221,10 @@ class RunTotals:
             rest_p50_us=rest_percents[50.0],
             rest_p99_us=rest_percents[99.0],
         )
+
+
+def _by_name(second: SecondCounts) -> dict[str, dict[OperationKind, OperationCounts]]:
+    return {name: {_ANY_KIND: counts} for name, counts in second.named.items()}
 
 
 def _with_safe_replies(second: SecondCounts) -> SecondCounts:

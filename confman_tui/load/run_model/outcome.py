@@ -84,7 +84,7 @@ class OperationOutcome(ShownPercentiles):
     histogram: str
     """Encoded like `RunOutcome.histogram`."""
     backlog: int = 0
-    """The successes that are not throughput: those by which an open loop's growing backlog outlasted the window."""
+    """The successes that are not throughput: those that were still queued when the window ended."""
 
     @property
     def requests(self) -> int:
@@ -182,6 +182,10 @@ class RunOutcome(AllPercentiles):
     """A locustfile's requests that had waited unusually long when their users were stopped. They are in no count."""
     stall_unfinished: bool = False
     """Whether a user was stopped in the middle of a stall."""
+    ok_after_window: int = 0
+    """The successes that ended after the window. 0 if saved by 0.10.0 or earlier."""
+    shortfall: int = 0
+    """Like the backlog of all requests, but from 1 % of the successes on, where `rps` is corrected from 3 % on."""
 
     def first_request_at(self, planned_warmup_s: float) -> float:
         """Return the time at which the load began, including any warm-up."""
@@ -207,7 +211,7 @@ class RunOutcome(AllPercentiles):
     @property
     def unserved(self) -> int:
         """By how many requests an open loop had fallen behind at its end."""
-        return self.not_started + self.backlog_of()
+        return self.not_started + max(self.shortfall, self.backlog_of())
 
     @property
     def read_rps(self) -> float:

@@ -5,8 +5,8 @@
                        |-------------- duration_s ------------|
 
 A run's requests are those that were sent in the window or, in an open loop, were due in it. Each counts for latency and
-failures, however late it ends. Throughput is their successes over the window's length, without an open loop's growing
-backlog (`confman_tui.load.metrics.backlog`).
+failures, however late it ends. Throughput is their successes over the window's length, without those that were still
+queued at its end (`confman_tui.load.metrics.backlog`).
 
 Samples, graphs and Locust's statistics place each request at its end instead.
 """
@@ -15,6 +15,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from math import inf
+
+from msgspec import Struct
 
 TIME_TOLERANCE_S = 5e-7
 """The tolerance for comparing due times, since a float of seconds since the epoch is only exact to 0.24 µs."""
@@ -49,3 +51,13 @@ class MeasuredWindow:
     def seconds_left(self, at: float) -> float | None:
         """Return the time until the planned end; None if the run lasts until it is stopped."""
         return None if self.duration_s is None else max(0.0, self.planned_end - at)
+
+
+class WindowTimes(Struct, frozen=True):
+    """The window of a finished run, in seconds since `MeasuredWindow.load_began`."""
+
+    first_user_s: float
+    """Above 0 only for a locustfile, which may take time to start its first user."""
+    start_s: float
+    length_s: float
+    is_open_loop: bool

@@ -51,7 +51,7 @@ _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected":
 _FAILING_STATUSES = (FindingStatus.FAILED, FindingStatus.INCONCLUSIVE)
 _OUTCOME_FIELDS_ONLY_IN_FILES = (
     *("reads_failed", "writes_failed", "file_error", "task_errors", "locustfile_exit_code", "locust_exit_code"),
-    *("errors_accepted", "shape_users", "reset_ignored"),
+    *("errors_accepted", "shape_users", "reset_ignored", "ok_after_window", "shortfall"),
 )
 
 

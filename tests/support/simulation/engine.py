@@ -163,7 +163,7 @@ class _Run:
         context = self._context
         if context.schedule is not None:
             context.schedule.end_at(at)
-        self._recorder.end_window(at, context)
+        self._recorder.end_window(at)
         if context.schedule is not None and context.schedule.not_started(at):
             await asyncio.sleep(TICK_S)
         context.stopping = True
@@ -185,7 +185,6 @@ class _Run:
             await asyncio.sleep(TICK_S)
             at = simulated_now()
             self._recorder.mark_reads(at)
-            self._recorder.read_backlog(at, self._context)
             self._history.settle()
             if oldest_s(self._context.in_flight, at) > self._totals.stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")

@@ -39,7 +39,7 @@ from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 
-PROTOCOL = 18
+PROTOCOL = 19
 """The protocol version; increase it whenever the form of a message changes."""
 
 MAX_WRITES_PER_REPORT = 2_000

@@ -17,6 +17,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.metrics.second_counts import (
     MAX_REQUESTS_PER_SECOND,
     MAX_TEXT_LENGTH,
+    OperationCounts,
     SecondCounts,
     request_counts,
 )
@@ -144,6 +145,14 @@ class WorkerReportChecker:
         self.locust_requests += report["stats_total"]["num_requests"]
 
 
+def _parts_add_up(counts: OperationCounts) -> bool:
+    return (
+        sum(counts.ok_by_slice.values()) + counts.ok_after_window <= counts.ok
+        and sum(counts.latencies_after_window.values()) <= counts.ok_after_window
+        and sum(counts.timeouts.values()) <= counts.failed
+    )
+
+
 def _check_counts_add_up(counts: SecondCounts) -> None:
     requests = sum(request_counts(counts.by_node).values())
     failed = sum(counts.failures.values())
@@ -154,7 +163,7 @@ def _check_counts_add_up(counts: SecondCounts) -> None:
         by_kind.update({kind: part.failed for kind, part in sent.items()})
         if any(part.untimed for part in sent.values()):
             raise Implausible("requests without a latency")
-        if any(part.ok_after_window > part.ok or sum(part.timeouts.values()) > part.failed for part in sent.values()):
+        if not all(map(_parts_add_up, sent.values())):
             raise Implausible("requests that do not add up")
     for (kind, _cause, _text), count in counts.failures.items():
         sums[kind] += count
