@@ -130,6 +130,8 @@ class Change:
     """The largest ``change`` that run-to-run variation explains; None if neither run was repeated."""
     is_large: bool = False
     """Whether ``compare`` calls the change better or worse by its size alone."""
+    has_noise_band: bool = False
+    """Whether ``is_large`` covers repeats too, which it does not in results of 0.10.0 or earlier."""
 
     @property
     def within_noise(self) -> bool | None:
@@ -138,6 +140,8 @@ class Change:
     @property
     def beyond_drift(self) -> bool:
         """Whether the change exceeds the spread of the repeats, and also what a machine's drift usually causes."""
+        if self.has_noise_band:
+            return self.is_large
         low, high = sorted((self.before, self.after))
         return self.is_large or (self.within_noise is False and high > drift_factor_of(self.measure) * low)
 

@@ -67,7 +67,8 @@ class RelatedRuns:
     def __init__(self, runs: Iterable[Manifest]) -> None:
         self._repeats: defaultdict[str, list[Manifest]] = defaultdict(list)
         self._steps: defaultdict[str, list[Manifest]] = defaultdict(list)
-        for one in sorted(without_copies(runs), key=lambda run: (run.started, run.id)):
+        self.runs = sorted(without_copies(runs), key=lambda run: (run.started, run.id))
+        for one in self.runs:
             if one.group:
                 self._repeats[one.group].append(one)
             if one.parent:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+from collections.abc import Collection
 from dataclasses import replace
 from pathlib import Path
 
@@ -23,6 +25,7 @@ from confman_tui.storage.files.output_folder import ResultsError, path_of
 from confman_tui.storage.files.summary import read_summary
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER
+from confman_tui.storage.runs.run_store import related_runs_in
 
 _COMPARED_METRICS: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")
 
@@ -31,12 +34,13 @@ class PreviousRun:
     """The scenario's last result in the output folder, read before the new run overwrites it."""
 
     def __init__(self, settings: Settings, scenario: str) -> None:
+        """List the saved runs if there is such a result, which takes a second for some thousand runs."""
         self._runs_folder = settings.output_dir / RUNS_FOLDER
+        self._saved: dict[str, Manifest] = {}
         self._result: ScenarioResult | None = None
-        try:
+        with contextlib.suppress(ResultsError):
             self._result, _ = read_summary(path_of(settings.output_dir, settings.tier, scenario, "summary.json"))
-        except ResultsError:
-            return
+            self._saved = {run.id: run for run in related_runs_in(self._runs_folder).runs}
 
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
         """Attach the comparison to the result if both runs were completed undisturbed, with the same settings."""
@@ -45,7 +49,10 @@ class PreviousRun:
             return result
         old = manifest_of(saved, self._runs_folder)
         new = manifest_of(result, self._runs_folder)
-        return result if old is None or new is None else compared_with((old, saved), (new, result))
+        if old is None or new is None:
+            return result
+        self._saved[new.id] = new
+        return compared_with((old, saved), (new, result), self._saved.values())
 
 
 def manifest_of(result: ScenarioResult, runs_folder: Path) -> Manifest | None:
@@ -55,6 +62,7 @@ def manifest_of(result: ScenarioResult, runs_folder: Path) -> Manifest | None:
     try:
         return msgspec.structs.replace(
             read_manifest(runs_folder / result.run_id),
+            ended=result.outcome.ended,
             duration_s=result.duration_s,
             final_wait_s=result.outcome.final_wait_s,
         )
@@ -62,12 +70,15 @@ def manifest_of(result: ScenarioResult, runs_folder: Path) -> Manifest | None:
         return None
 
 
-def compared_with(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> ScenarioResult:
-    """Return the new result, with its change from the old one if their settings are the same."""
+def compared_with(
+    old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult], all_runs: Collection[Manifest] = ()
+) -> ScenarioResult:
+    """Return the new result, with its change from the old one if their settings are the same. ``all_runs`` show
+    how much load the nodes had served."""
     old_manifest, saved = old
     new_manifest, result = new
     found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
-    changes = tuple(filter(None, found))
+    changes = tuple(replace(change, has_noise_band=True) for change in found if change is not None)
     if not (changes and same_settings(old_manifest, new_manifest)):
         return result
     more_failures = side_with_more_failures(_failure_rates(saved), _failure_rates(result))
@@ -80,18 +91,19 @@ def compared_with(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sce
         entries_before=saved.entries_before,
         changes=changes,
         comparable=are_comparable(old, new),
-        new_nodes=side_on_new_nodes([old_manifest], [new_manifest]),
+        new_nodes=side_on_new_nodes([old_manifest], [new_manifest], all_runs),
         more_failures=more_failures,
     )
     if comparison.comparable:
-        comparison = _with_large_changes(comparison, compare_results(old, new))
+        comparison = _with_large_changes(comparison, compare_results(old, new, all_runs))
     return replace(result, comparison=comparison)
 
 
 def _with_large_changes(comparison: Comparison, compared: RunComparison) -> Comparison:
-    large = {row.metric.name for row in compared.metrics if row.ratio and row.better_side}
+    large = {row.metric.name for row in compared.metrics if row.better_side}
+    has_verdict = any(row.better_side for row in compared.metrics)
     changes = tuple(replace(change, is_large=change.measure in large) for change in comparison.changes)
-    return replace(comparison, changes=changes, answer=overall_answer([compared]) if large else "")
+    return replace(comparison, changes=changes, answer=overall_answer([compared]) if has_verdict else "")
 
 
 def _failure_rates(result: ScenarioResult) -> list[float]:

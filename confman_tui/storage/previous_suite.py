@@ -30,39 +30,35 @@ class PreviousSuite:
         self._scenarios = scenarios
         self._candidates: list[Suite] = []
         self._chosen: Suite | None = None
+        self._saved: dict[str, Manifest] = {}
         with contextlib.suppress(ResultsError):
-            self._candidates = suites_among(self._store.runs())
+            self._saved = {run.id: run for run in self._store.runs()}
+            self._candidates = suites_among(self._saved.values())
 
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
         manifest = manifest_of(result, self._store.folder)
         if manifest is None:
             return result
+        self._saved[manifest.id] = manifest
         if self._candidates:
             self._chosen = last_comparable_suite(self._store, self._candidates, manifest, self._scenarios)
             self._candidates = []
         before = None if self._chosen is None else _usable_result(self._store, self._chosen, result.catalogue_name)
         if before is None or not ran_as_planned(result):
             return result
-        return compared_with(before, (manifest, result))
+        return compared_with(before, (manifest, result), self._saved.values())
 
 
 def last_comparable_suite(
     store: RunStore, suites: Iterable[Suite], first_run: Manifest, scenarios: Collection[str]
 ) -> Suite | None:
     """Of the ``suites``, newest first, return the latest that began before ``first_run`` and as it did: with the same
-    scenario, settings and seeded data. One that lacks some of the ``scenarios``, because it was stopped or disturbed
-    by key, is chosen only if none has more of them."""
+    scenario, settings and seeded data. It must have a result of one of the ``scenarios``."""
     alike = [suite for suite in suites if suite.started < first_run.started and _began_like(suite, first_run)]
-    best = None
-    most_usable = 0
     for suite in alike[:MAX_SUITES_TRIED]:
-        usable = sum(_usable_result(store, suite, name) is not None for name in scenarios)
-        if usable > most_usable:
-            best = suite
-            most_usable = usable
-        if usable == len(scenarios):
-            break
-    return best
+        if any(_usable_result(store, suite, scenario) is not None for scenario in scenarios):
+            return suite
+    return None
 
 
 def _began_like(suite: Suite, first_run: Manifest) -> bool:

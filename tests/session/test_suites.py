@@ -113,6 +113,9 @@ async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
     assert list(latest_suite(store).last_repeats) == list(ALL)
 
 
+LACKING_ROWS = {"stopped": ((THREE[2],), "only on the new side"), "killed": ((THREE[1],), "not comparable")}
+
+
 @pytest.mark.parametrize("mishap", ["stopped", "killed", "other settings"])
 async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(store, mishap):
     async with SimulatedCluster() as cluster:
@@ -132,9 +135,19 @@ async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(sto
                 session.cluster.incidents.fault_tracker.undo_all(by=BY_USER)
             await recorded.until(lambda: not runner.busy)
         results = await suite_in_dashboard(cluster, "--duration 2")
-    assert changes_are_from(results, comparable)
     compared = compare_with_previous_suite(store, latest_suite(store).id)
-    assert [comparison.old.ids for comparison in compared.comparisons] == [(run.run_id,) for run in comparable]
+    disturbed = suites_among(store.runs())[1]
+    first, *_ = compared.comparisons
+    if mishap == "other settings":
+        assert changes_are_from(results, comparable)
+        assert [comparison.old.ids for comparison in compared.comparisons] == [(run.run_id,) for run in comparable]
+        assert first.notes[0] == f"skipped, for lack of a comparable scenario: {disturbed.id}"
+    else:
+        assert first.old.ids == (disturbed.runs[0].id,)
+        assert results[0].comparison.kept_at == disturbed.runs[0].ended
+        assert results[1].comparison is None
+        (lacking,) = compared.problems
+        assert (lacking.titles, lacking.reason) == LACKING_ROWS[mishap]
 
 
 async def test_the_first_suite_has_nothing_to_compare_with(store):
@@ -185,7 +198,7 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
 
     code, text = command(capsys, "compare before..after --fail-on worse")
     assert code == 8, text
-    assert text.startswith("worse: writes are 4.1× slower in write-10u\n")
+    assert text.startswith("worse: writes are up to 7.2× slower\n")
     assert re.findall(r"(?m)^(\S+)(?: +[\d,.]+→[\d,.]+){3} ", text) == list(ALL)
     assert re.search(r"(?m)^write-1u .* no verdict: few successes$", text)
     assert command(capsys, "compare --fail-on worse") == (code, text)
@@ -273,7 +286,7 @@ async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, ca
     lines = session_text(session_page(opened[0].result), "", PLAIN, overview).splitlines()
     answer, *rows = command(capsys, "compare")[1].splitlines()[:8]
     assert lines[:8] == [f"✗ {answer}", *rows]
-    assert answer == f"{second[1].comparison.answer} in write-10u"
+    assert answer == second[1].comparison.answer.replace(" are ", " are up to ")
 
 
 async def test_a_headless_suite_begins_with_its_comparison_only_on_a_terminal(monkeypatch):

@@ -27,7 +27,7 @@ from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_an
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
 from confman_tui.results.comparison.model import MetricComparison, RunComparison
-from confman_tui.results.comparison.new_nodes import new_nodes_text
+from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
@@ -80,17 +80,16 @@ def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[st
     tone = TONES.get(words.overall_verdict(comparisons), "warn")
     if tone == "bad" or any(comparison.new.lost for comparison in comparisons):
         tone = "bad"
-    elif problems or any(map(_is_in_doubt, comparisons)):
+    elif problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons)):
         tone = "warn"
     return Headline(Badge(_GLYPHS[tone], overall_answer(comparisons, problems), tone))
 
 
 def _is_in_doubt(comparison: RunComparison) -> bool:
-    """New nodes cast no doubt on a verdict from `large_changes`, which allows for them."""
+    """Cold nodes cast no doubt on a verdict from a noise band, which allows for them."""
     if comparison.failures or comparison.not_comparable or failing_side(comparison.metrics) == "new":
         return True
-    is_tested = comparison.is_tested or any(row.better_side and not row.ratio for row in comparison.metrics)
-    return is_tested and bool(new_nodes_text(comparison.old.manifests, comparison.new.manifests))
+    return comparison.is_tested and comparison.on_new_nodes is not None
 
 
 def _scenario_section(comparison: RunComparison, *, is_alone: bool, with_graphs: bool) -> Section:

@@ -12,9 +12,10 @@ from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.commands.paired_runs import compare_all
 from confman_tui.presentation.page import ResultPage, Section
 from confman_tui.presentation.tables.comparison_notes import sides_title
-from confman_tui.results.comparison.model import NotComparableError, RunComparison
+from confman_tui.results.comparison.model import ComparisonNote, NotComparableError, NoteRank, RunComparison
+from confman_tui.results.formatting import one_line
 from confman_tui.results.suites import Suite, suites_among
-from confman_tui.storage.previous_suite import MAX_SUITES_TRIED, last_comparable_suite
+from confman_tui.storage.previous_suite import MAX_SUITES_TRIED
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 
 
@@ -42,18 +43,38 @@ def compare_with_previous_suite(store: RunStore, suite_id: str) -> ComparedSuite
 def compare_with_earlier(
     store: RunStore, suites: Sequence[Suite], suite_id: str, *, anyway: bool = False
 ) -> ComparedSuites:
-    """Compare one of the suites with that from which the dashboard's table shows the changes or, without one, with the
-    latest that ``compare`` accepts. Raises `NoComparableRunError`, which says what rules out the latest."""
+    """Compare one of the suites with the latest earlier one that has a comparable scenario in common with it. Raises
+    `NoComparableRunError`, which says what rules out the latest."""
     own, earlier = suite_and_candidates(store, suites, suite_id)
     obstacles = []
     for other in earlier:
         try:
-            return compare_suites(store.stored(other.runs), store.stored(own.runs), anyway=anyway)
+            compared = compare_suites(store.stored(other.runs), store.stored(own.runs), anyway=anyway)
         except UsageError as error:
             obstacles.append(error)
+        else:
+            between = [suite for suite in suites if other.started < suite.started < own.started]
+            return _with_note_on_skipped(compared, [suite for suite in between if _is_like(suite, own)])
     if not obstacles:
         raise NoComparableRunError("Nothing to compare with: no earlier suite is saved. Run it again after a change.")
     raise NoComparableRunError(f"No earlier suite is comparable. {obstacle_text(obstacles[0])}.")
+
+
+def _is_like(suite: Suite, own: Suite) -> bool:
+    return _is_of_same_cluster(suite, own) and not suite.last_repeats.keys().isdisjoint(own.last_repeats)
+
+
+def _with_note_on_skipped(compared: ComparedSuites, skipped: Sequence[Suite]) -> ComparedSuites:
+    if not skipped:
+        return compared
+    names = one_line(", ".join(suite.listed_as.label or suite.id for suite in skipped), 120)
+    text = f"skipped, for lack of a comparable scenario: {names}"
+    note = ComparisonNote(text, text, NoteRank.SKIPPED_SUITE)
+    comparisons = tuple(
+        replace(comparison, notes=(text, *comparison.notes), ranked_notes=(note, *comparison.ranked_notes))
+        for comparison in compared.comparisons
+    )
+    return msgspec.structs.replace(compared, comparisons=comparisons)
 
 
 def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultPage | None:
@@ -75,12 +96,21 @@ def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultP
 
 
 def suite_and_candidates(store: RunStore, suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:
-    """Return the suite, and the earlier ones in the order in which they are tried: those of other clusters last."""
+    """Return the suite, and the earlier ones in the order in which they are tried: those of its cluster first, and of
+    those the ones that ran any of its scenarios to the end."""
     own = next(suite for suite in suites if suite.id == suite_id)
     earlier = [suite for suite in suites if suite.started < own.started]
-    best = last_comparable_suite(store, earlier, own.runs[0], own.last_repeats)
-    earlier.sort(key=lambda suite: suite.runs[0].cluster.name != own.runs[0].cluster.name)
-    return own, [*filter(None, [best]), *earlier[:MAX_SUITES_TRIED]]
+    earlier.sort(key=lambda suite: (not _is_of_same_cluster(suite, own), not _finished_any_of(suite, own)))
+    return own, earlier[:MAX_SUITES_TRIED]
+
+
+def _is_of_same_cluster(suite: Suite, other: Suite) -> bool:
+    return suite.runs[0].cluster.name == other.runs[0].cluster.name
+
+
+def _finished_any_of(suite: Suite, other: Suite) -> bool:
+    scenarios = other.last_repeats
+    return any(run.complete and not run.stopped_early and run.of_scenario in scenarios for run in suite.runs)
 
 
 def obstacle_text(error: UsageError) -> str:

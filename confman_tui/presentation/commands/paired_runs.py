@@ -10,7 +10,9 @@ from pathlib import Path
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import (
+    NotComparableError,
     RunComparison,
+    UncomparedRows,
 )
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
@@ -30,24 +32,29 @@ def compare_all(
     Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable."""
     related_runs_of = cache(related_runs_in)
     before, after = (_group_by_pair_key(related_runs_of, side) for side in (old, new))
+    saved = [run for folder in {run.folder.parent for run in (*old, *new)} for run in related_runs_of(folder).runs]
     if len(before) == 1 and len(after) == 1:
         # whatever they are: if they differ, the error says in what
-        return [compare_runs(*before.values(), *after.values(), anyway=anyway)], []
+        return [compare_runs(*before.values(), *after.values(), anyway=anyway, saved=saved)], []
     comparisons = []
-    refusals = []
+    refusals = {}
     for key in filter(after.__contains__, before):
         try:
-            comparison = compare_runs(before[key], after[key], anyway=anyway)
+            comparison = compare_runs(before[key], after[key], anyway=anyway, saved=saved)
             comparisons.append(replace(comparison, step=_step_text(after[key][0])))
         except UsageError as error:
-            refusals.append(error)
+            refusals[key] = error
     if refusals and len(refusals) == len(before) == len(after):
-        raise refusals[0]  # the same difference usually rules out all scenarios
-    problems = list(map(str, refusals))
+        raise next(iter(refusals.values()))  # the same difference usually rules out all scenarios
+    problems: list[str] = []
+    for key, refusal in refusals.items():
+        reason = "not comparable" if isinstance(refusal, NotComparableError) else "no results"
+        problems.append(UncomparedRows(str(refusal), [_key_text(key)], reason))
     for side, runs, others in (("old", before, after), ("new", after, before)):
-        if alone := sorted({_key_text(key) for key in runs.keys() - others.keys()}):
-            names = one_line(", ".join(alone), 400)
-            problems.append(f"only on the {side} side, so not compared: {names}; run that on both sides")
+        if alone := list(dict.fromkeys(_key_text(key) for key in runs if key not in others)):
+            reason = f"only on the {side} side"
+            text = f"{reason}, so not compared: {one_line(', '.join(sorted(alone)), 400)}; run that on both sides"
+            problems.append(UncomparedRows(text, alone, reason))
     if not comparisons:
         raise UsageError("; ".join(problems) or "there is nothing to compare")
     return sorted(comparisons, key=lambda comparison: comparison.old.started), problems

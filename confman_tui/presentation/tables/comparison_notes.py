@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
 from confman_tui.results.comparison.model import NoteRank, OldOrNew, RunComparison, Side
-from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
 from confman_tui.results.comparison.notes import POINTER_TO_AB
 from confman_tui.results.formatting import one_line
 
@@ -21,8 +20,6 @@ def brief_notes(comparisons: Sequence[RunComparison]) -> list[str]:
     ranks = {changed_timings_text(comparisons): NoteRank.NODE_TIMINGS, _differences_text(comparisons): NoteRank.CLUSTER}
     places: dict[str, list[tuple[OldOrNew | None, str]]] = {}
     for comparison in comparisons:
-        if side := side_on_new_nodes(comparison.old.manifests, comparison.new.manifests):
-            ranks[f"the {side} side began on new nodes, which can be slower for a minute"] = NoteRank.HANDICAP
         for note in comparison.ranked_notes:
             ranks[note.brief] = min(note.rank, ranks.get(note.brief, note.rank))
             places.setdefault(note.brief, []).append((note.side, comparison.title))
@@ -57,7 +54,7 @@ def full_notes(comparisons: Sequence[RunComparison]) -> list[str]:
     titles_by_note: dict[str, list[str]] = {}
     for comparison in comparisons:
         with_metrics = notes_on_method(comparison) if len(comparisons) == 1 else [comparison.omitted_metrics_note]
-        for note in (new_nodes_text(comparison.old.manifests, comparison.new.manifests), *comparison.notes):
+        for note in comparison.notes:
             if note and note not in with_metrics:
                 titles_by_note.setdefault(note, []).append(comparison.title)
     notes = [

@@ -3,59 +3,42 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from math import floor
-from typing import NamedTuple
+from math import floor, inf
 
 from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.large_changes import LARGE_FACTOR, side_with_slow_node
+from confman_tui.results.comparison.conditions import LARGE_FACTOR
+from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
 from confman_tui.results.comparison.model import (
     UNDECIDED_VERDICTS,
+    ComparisonUnit,
     ComparisonVerdict,
     Handicap,
-    MetricComparison,
     RunComparison,
+    SidesFlaw,
     SpeedRatio,
 )
+from confman_tui.results.comparison.row_change import RowChange, changes_in, much_worse_changes, row_change
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.node_timings import TIMING_LABELS, timing_text
 
 _WORSE_AND_BETTER = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
 _NEEDS_TEXTS = {
-    Handicap.NEW_NODES: "new nodes need",
+    Handicap.NEW_NODES: "cold nodes need",
     Handicap.BUSY_MACHINE: "a busy machine needs",
     Handicap.READ_ROLE: "another role needs",
     Handicap.MORE_KEYS: "more keys need",
 }
 _NOTABLE_TIMING_FACTOR = 2.0
 _NO_VERDICT = "no verdict"
-
-
-class _SpeedChange(NamedTuple):
-    comparison: RunComparison
-    row: MetricComparison
-    ratio: SpeedRatio
-
-    @property
-    def is_of_part(self) -> bool:
-        """Whether it is about only the reads or only the writes of a mix."""
-        return self.row.metric.name in ("reads_p50_us", "writes_p50_us")
-
-    @property
-    def subject(self) -> str:
-        if self.is_of_part:
-            return self.row.metric.name.removesuffix("_p50_us")
-        runs = (*self.comparison.old.conditions, *self.comparison.new.conditions)
-        has_reads = any(run.reads_ok for run in runs)
-        if has_reads == any(run.writes_ok for run in runs):
-            return "requests"
-        return "reads" if has_reads else "writes"
+NO_CLEAR_CHANGE = "no clear change"
+_POINTER_TO_EXPERIMENT = "X or ab measures small changes"
+_PARTS_OF_MIX = ("reads_p50_us", "writes_p50_us")
 
 
 def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
     """Return a line such as ``better: reads are 3.2× as fast``. Lost writes and failures come before the verdict, and
     what casts doubt on it comes last."""
-    verdict = ": ".join(filter(None, (words.overall_verdict(comparisons), _main_change_text(comparisons))))
     losses = _lost_writes_text(comparisons)
     harms = list(filter(None, (losses, words.more_failures_text(comparisons))))
     doubts = {
@@ -63,8 +46,15 @@ def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str]
         "the runs are not comparable": any(comparison.not_comparable for comparison in comparisons),
         "some runs were not compared": bool(problems),
     }
+    doubt_texts = [text for text, applies in doubts.items() if applies]
+    if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
+        verdict = _verdict_text(comparisons)
+    elif harms:
+        verdict = ": ".join(filter(None, (_NO_VERDICT, _much_worse_text(comparisons))))
+    else:
+        verdict = _no_clear_change_text(comparisons, with_pointer=not doubt_texts)
     clauses = [*harms, f"overall: {verdict}"] if harms else [verdict]
-    return "; ".join([*clauses, *(text for text, applies in doubts.items() if applies)])
+    return "; ".join([*clauses, *doubt_texts])
 
 
 def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
@@ -73,110 +63,167 @@ def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
     return f"{counted(now, 'write')} lost or diverged, {before:,} before" if before or now else ""
 
 
-def _main_change_text(comparisons: Sequence[RunComparison]) -> str:
-    if not (changes := _leading_changes(comparisons)):
-        if words.overall_verdict(comparisons) in UNDECIDED_VERDICTS and words.more_failures_text(comparisons):
-            return ""
+def _verdict_text(comparisons: Sequence[RunComparison]) -> str:
+    verdict = words.overall_verdict(comparisons)
+    changes = _changes_outside_band(comparisons)
+    if changes and not _has_tested_verdict(comparisons):
+        text = _large_changes_text(changes, of_several_rows=len(comparisons) > 1)
+    else:
         texts = words.main_change_texts(comparisons)
-        has_room = len(comparisons) == 1 or words.overall_verdict(comparisons) == words.MIXED_ANSWER
-        return ", ".join(texts if has_room else texts[:1])
-    first, *others = changes
-    if not first.ratio.is_large:
-        subject = first.comparison.title if len(comparisons) > 1 and not first.is_of_part else first.subject
-        return f"{subject} {shortfall_text(first.ratio)}"
-    return _large_changes_text(first, others, of_several_rows=len(comparisons) > 1)
+        has_room = len(comparisons) == 1 or verdict == words.MIXED_ANSWER
+        text = ", ".join(texts if has_room else texts[:1])
+    if verdict == ComparisonVerdict.BETTER and (much_worse := _much_worse_text(comparisons)):
+        return f"partly better: {', but '.join(filter(None, (text, much_worse)))}"
+    return f"{verdict}: {text}" if text else verdict
 
 
-def _large_changes_text(first: _SpeedChange, others: Sequence[_SpeedChange], *, of_several_rows: bool) -> str:
+def _no_clear_change_text(comparisons: Sequence[RunComparison], *, with_pointer: bool) -> str:
+    """Name the largest difference, and one that looks much worse. Only small changes get the pointer to ``ab``."""
+    changes = filter(None, map(row_change, comparisons))
+    largest = max(changes, key=lambda change: change.factor, default=None)
+    if largest is None:
+        return NO_CLEAR_CHANGE if any(comparison.metrics for comparison in comparisons) else "not compared"
+    differences = [_much_worse_text(comparisons)]
+    if not largest.looks_much_worse:
+        differences.insert(0, _difference_text(largest, of_several_rows=len(comparisons) > 1))
+    text = f"{NO_CLEAR_CHANGE}: {', '.join(filter(None, differences))}"
+    return f"{text}; {_POINTER_TO_EXPERIMENT}" if with_pointer else text
+
+
+def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
+    changes = much_worse_changes(comparisons)
+    return _difference_text(changes[0], of_several_rows=True) if changes else ""
+
+
+def _difference_text(change: RowChange, *, of_several_rows: bool) -> str:
+    """Word a change without a verdict, such as ``read-1u looks 18× slower``."""
+    title = change.comparison.title
+    if change.row.left_out is SidesFlaw.SLOWER_NODE:
+        return f"{title} has a much slower node"
+    if change.factor == inf and _is_of_speed(change):
+        return f"{title} {'had' if change.speedup else 'has'} no success"
+    if not _is_of_speed(change):
+        return f"{_subject_of(change)} {change_text(change)}" + (f" in {title}" if of_several_rows else "")
+    if change.factor >= LARGE_FACTOR:
+        return f"{title} looks {change_text(change)}"
+    return f"{title if of_several_rows else _subject_of(change)} {change_text(change)}"
+
+
+def _has_tested_verdict(comparisons: Sequence[RunComparison]) -> bool:
+    """A test's changes are given in per cent."""
+    return any(row.better_side and row.band is None for comparison in comparisons for row in comparison.metrics)
+
+
+def _changes_outside_band(comparisons: Sequence[RunComparison]) -> list[RowChange]:
+    """Return worse before better, main metrics before others, and then the largest first. Failures have own words."""
+    changes = [change for comparison in comparisons for change in changes_in(comparison)]
+    return sorted(
+        (change for change in changes if change.row.better_side and not change.is_of_failures),
+        key=lambda change: (change.verdict is ComparisonVerdict.BETTER, not change.is_main, -change.factor),
+    )
+
+
+def _large_changes_text(changes: Sequence[RowChange], *, of_several_rows: bool) -> str:
     """Name the first change, and one in the opposite direction or else of the other kind of request."""
-    text = f"{first.subject} are {_ratio_text(first.ratio)}"
+    first, *others = changes
+    subject = _subject_of(first)
+    verb = "are" if _is_of_speed(first) else "is"
     for change in others:
-        if change.row.verdict is not first.row.verdict:
-            subject = change.comparison.title if change.subject == first.subject else change.subject
-            return f"{text}, {subject} {_ratio_text(change.ratio)}"
+        if change.verdict is not first.verdict:
+            other = change.comparison.title if _subject_of(change) == subject else _subject_of(change)
+            return f"{subject} {verb} {change_text(first)}, {other} {change_text(change)}"
     up_to = "up to " if of_several_rows else ""
-    for change in others:
-        if change.subject not in (first.subject, "requests"):
-            second = f"{change.subject} {up_to}{_ratio_text(change.ratio)}"
-            return f"{first.subject} are {up_to}{_ratio_text(first.ratio)}, {second}"
-    return f"{text} in {first.comparison.title}" if of_several_rows else text
+    text = f"{subject} {verb} {up_to}{change_text(first)}"
+    for change in filter(_is_of_speed, others):
+        if _subject_of(change) not in (subject, "requests"):
+            return f"{text}, {_subject_of(change)} {up_to}{change_text(change)}"
+    return text
 
 
-def _leading_changes(comparisons: Sequence[RunComparison]) -> list[_SpeedChange]:
-    """Return the large changes or, without any, the others; the most telling first. Return nothing if a test has
-    decided, since its changes are given in per cent."""
-    rows = [(comparison, row) for comparison in comparisons for row in comparison.metrics]
-    if any(row.better_side and row.ratio is None for _, row in rows):
-        return []
-    changes = [_SpeedChange(comparison, row, row.ratio) for comparison, row in rows if row.ratio is not None]
-    if large := [change for change in changes if change.row.better_side]:
-        return sorted(large, key=_rank_of_large_change)
-    small = [change for change in changes if not (change.ratio.is_large or failing_side(change.comparison.metrics))]
-    return sorted(small, key=lambda change: (change.comparison.is_capped(change.row), -change.ratio.factor))
+def _is_of_speed(change: RowChange) -> bool:
+    return change.row.metric.name in SPEED_METRIC_NAMES
 
 
-def _rank_of_large_change(change: _SpeedChange) -> tuple[bool, bool, bool, float]:
-    """Put worse before better, and prefer what the reader finds in the rows."""
-    is_better = change.row.verdict is ComparisonVerdict.BETTER
-    return is_better, change.comparison.is_capped(change.row), change.is_of_part, -change.ratio.factor
+def _subject_of(change: RowChange) -> str:
+    """Return ``reads``, ``writes`` or ``requests`` for throughput and p50, and else the metric's label."""
+    metric = change.row.metric
+    if not _is_of_speed(change):
+        return metric.label
+    if metric.name in _PARTS_OF_MIX:
+        return metric.name.removesuffix("_p50_us")
+    runs = (*change.comparison.old.conditions, *change.comparison.new.conditions)
+    has_reads = any(run.reads_ok for run in runs)
+    if has_reads == any(run.writes_ok for run in runs):
+        return "requests"
+    return "reads" if has_reads else "writes"
 
 
 def row_verdict_texts(comparison: RunComparison) -> tuple[str, ...]:
     """Return the verdict on one scenario in several lengths, the longest first."""
     verdict = words.overall_verdict([comparison])
+    change = row_change(comparison)
+    failing = failing_side(comparison.metrics)
     if comparison.new.lost:
         return "writes lost or diverged", "lost or diverged"
     if verdict == words.MIXED_ANSWER:
         return verdict, "partly worse"
-    if verdict not in _WORSE_AND_BETTER and (failing := failing_side(comparison.metrics)):
-        return ("more failures" if failing == "new" else "fewer failures",)
-    if changes := _leading_changes([comparison]):
-        return _change_texts(changes[0])
-    if verdict in _WORSE_AND_BETTER:
+    if failing and (change is None or change.is_of_failures or verdict not in _WORSE_AND_BETTER):
+        text = "more failures" if failing == "new" else "fewer failures"
+        return (f"{verdict}: {text}", verdict) if verdict in _WORSE_AND_BETTER else (text,)
+    if _has_tested_verdict([comparison]):
         return ": ".join([verdict, *words.main_change_texts([comparison])[:1]]), verdict
-    return _texts_without_verdict(comparison)
-
-
-def _texts_without_verdict(comparison: RunComparison) -> tuple[str, ...]:
-    if comparison.not_comparable and not comparison.is_tested:
-        return ("not comparable",)
-    flaws = [run.flaw for run in (*comparison.new.conditions, *comparison.old.conditions) if run.flaw]
-    if flaws and not comparison.is_tested:
-        return f"{_NO_VERDICT}: {flaws[0]}", flaws[0], _NO_VERDICT
-    # these have enough runs for their main metrics, or a large change whose verdict is withheld
+    if change is not None and change.left_out:
+        return f"{_NO_VERDICT}: {change.left_out}", change.left_out, _NO_VERDICT
+    if change is not None and change.row.ratio is not None:
+        return _texts_with_band(change, change.row.ratio)
     decided = [row.verdict for row in comparison.metrics if row.verdict not in UNDECIDED_VERDICTS]
-    if not decided and (side := side_with_slow_node(comparison.old.conditions, comparison.new.conditions)):
-        text = "a node is slower" if side == "new" else "a node is faster"
-        return f"{_NO_VERDICT}: {text}", text, _NO_VERDICT
-    return next(iter(decided), words.overall_verdict([comparison])), _NO_VERDICT
+    return next(iter(decided), verdict), _NO_VERDICT
 
 
-def _change_texts(change: _SpeedChange) -> tuple[str, ...]:
-    ratio = change.ratio
-    verdict = change.row.verdict
-    part = f"{change.subject} " if change.is_of_part else ""
+def _texts_with_band(change: RowChange, ratio: SpeedRatio) -> tuple[str, ...]:
+    verdict = change.verdict
+    is_named = change.row.metric.name in _PARTS_OF_MIX or not _is_of_speed(change)
+    part = f"{_subject_of(change)} " if is_named else ""
     if ratio.is_large:
-        return f"{verdict}: {part}{_ratio_text(ratio)}", f"{verdict}: {part}{_factor_text(ratio.factor)}", verdict
-    needs = f"needs {_factor_text(ratio.needed)}"
-    without_reason = f"{_ratio_text(ratio)}; {needs}"
+        return f"{verdict}: {part}{change_text(change)}", f"{verdict}: {part}{factor_text(ratio.factor)}", verdict
+    needs = f"needs {factor_text(ratio.needed)}"
+    without_reason = f"{change_text(change)}; {needs}"
     return part + shortfall_text(ratio), part + without_reason, without_reason, needs
 
 
+def change_text(change: RowChange) -> str:
+    """Return a text such as ``1.4× slower``, ``3× as long`` or ``no success``."""
+    metric = change.row.metric
+    if change.is_of_failures:
+        return "{}→{} % failed".format(*words.value_texts(change.row))
+    if change.factor == inf and _is_of_speed(change):
+        return "no success before" if change.speedup else "no success"
+    has_risen = (change.speedup > 1) == metric.more_is_better
+    if change.factor == inf:
+        return "up from 0" if has_risen else "down to 0"
+    factor = _exact_factor_text(change.factor, change.row.ratio)
+    if _is_of_speed(change):
+        return f"{factor} {'slower' if change.speedup < 1 else 'as fast'}"
+    if metric.unit in (ComparisonUnit.MICROSECONDS, ComparisonUnit.SECONDS):
+        return f"{factor} {'as long' if has_risen else 'shorter'}"
+    return f"{factor} {'as high' if has_risen else 'lower'}"
+
+
 def shortfall_text(ratio: SpeedRatio) -> str:
-    """Return a text such as ``2.2× slower; new nodes need 5×``."""
-    needed = _factor_text(ratio.needed)
-    is_raised = needed != _factor_text(LARGE_FACTOR)
-    return f"{_ratio_text(ratio)}; {_NEEDS_TEXTS[ratio.handicaps[0]] if is_raised else 'needs'} {needed}"
+    """Return a text such as ``2.2× slower; cold nodes need 5×``."""
+    is_raised = ratio.handicaps not in ((), (Handicap.MORE_KEYS,)) or ratio.needed >= LARGE_FACTOR + 0.05
+    needs = _NEEDS_TEXTS[ratio.handicaps[0]] if ratio.handicaps and is_raised else "needs"
+    direction = "slower" if ratio.slower_side == "new" else "as fast"
+    return f"{_exact_factor_text(ratio.factor, ratio)} {direction}; {needs} {factor_text(ratio.needed)}"
 
 
-def _ratio_text(ratio: SpeedRatio) -> str:
-    factor = _factor_text(ratio.factor)
-    if ratio.factor < 1.05 or (not ratio.is_large and factor == _factor_text(ratio.needed)):
-        factor = f"{floor(ratio.factor * 100) / 100:.2f}×"
-    return f"{factor} {'slower' if ratio.slower_side == 'new' else 'as fast'}"
+def _exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
+    """Add a digit where the factor would be rounded to 1, or up to the edge of its band."""
+    is_at_edge = ratio is not None and not ratio.is_large and factor_text(factor) == factor_text(ratio.needed)
+    return f"{floor(factor * 100) / 100:.2f}×" if factor < 1.05 or is_at_edge else factor_text(factor)
 
 
-def _factor_text(factor: float) -> str:
+def factor_text(factor: float) -> str:
     return f"{factor:,.0f}×" if factor >= 20 else f"{round(factor, 1):g}×"
 
 

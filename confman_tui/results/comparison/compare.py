@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import chain
 
@@ -17,8 +17,6 @@ from confman_tui.results.comparison.comparability import (
     key_count_differences,
     setting_differences,
 )
-from confman_tui.results.comparison.drift import compare_samples, independent_samples
-from confman_tui.results.comparison.large_changes import with_verdict_on_large_change
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
     metrics_to_compare,
@@ -26,16 +24,18 @@ from confman_tui.results.comparison.metrics import (
 from confman_tui.results.comparison.model import (
     REPEAT_WITH_SAME_SETTINGS,
     ComparisonNote,
-    ComparisonVerdict,
     MetricComparison,
     NotComparableError,
+    NoteRank,
+    OldOrNew,
     RunComparison,
     Side,
 )
-from confman_tui.results.comparison.new_nodes import side_on_new_nodes
+from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
 from confman_tui.results.comparison.notes import notes_on_sides, omitted_percentiles_text, too_few_samples_text
 from confman_tui.results.comparison.pooling import PooledSamples, pool_result, pool_runs, summarize_side
 from confman_tui.results.comparison.pooling import SavedRun as SavedRun
+from confman_tui.results.comparison.samples import compare_samples, independent_samples
 from confman_tui.results.comparison.withheld import without_unproven_verdicts
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
@@ -45,20 +45,24 @@ from confman_tui.results.verdict import State, label_of
 from confman_tui.settings.setting import PROGRAM
 
 
-def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bool = False) -> RunComparison:
+def compare_runs(
+    old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bool = False, saved: Collection[Manifest] = ()
+) -> RunComparison:
     """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Damaged or
     stopped runs are left out with a note, if their set has usable runs. Raises UsageError for
     an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set. Runs of suites that
-    began with the same data may differ in their key counts."""
+    began with the same data may differ in their key counts. ``saved`` are the runs that may have warmed the nodes."""
     _validate_sides(old, new)
-    comparison = _compare_pooled(pool_runs(old), pool_runs(new), anyway=anyway)
+    comparison = _compare_pooled(pool_runs(old), pool_runs(new), saved, anyway=anyway)
     return replace(comparison, failures=(*_failed_runs_note("old", old), *_failed_runs_note("new", new)))
 
 
-def compare_results(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> RunComparison:
+def compare_results(
+    old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult], saved: Collection[Manifest] = ()
+) -> RunComparison:
     """Compare two results of a scenario with all their repeats, even if they are not saved yet. Raises
     NotComparableError."""
-    return _compare_pooled(_pool_repeats(*old), _pool_repeats(*new), anyway=False)
+    return _compare_pooled(_pool_repeats(*old), _pool_repeats(*new), saved, anyway=False)
 
 
 def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> bool:
@@ -69,10 +73,13 @@ def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sc
 def _pool_repeats(manifest: Manifest, result: ScenarioResult) -> PooledSamples:
     pooled = PooledSamples()
     pool_result(pooled, msgspec.structs.replace(manifest, group=""), result)
+    pooled.manifests = [manifest]  # its group leads to the other repeats
     return pooled
 
 
-def _compare_pooled(before: PooledSamples, after: PooledSamples, *, anyway: bool) -> RunComparison:
+def _compare_pooled(
+    before: PooledSamples, after: PooledSamples, saved: Collection[Manifest], *, anyway: bool
+) -> RunComparison:
     name = _comparison_name(before, after)
     obstacles = _obstacles(before, after, anyway=anyway)
     reasons = list(chain.from_iterable(obstacles.values()))
@@ -86,16 +93,24 @@ def _compare_pooled(before: PooledSamples, after: PooledSamples, *, anyway: bool
     old_samples, new_samples = independent_samples(before.samples, after.samples)
     old = summarize_side(before, len(old_samples))
     new = summarize_side(after, len(new_samples))
+    if on_new_nodes := side_on_new_nodes(old.manifests, new.manifests, saved):
+        text = new_nodes_text(old.manifests, new.manifests, saved)
+        notes.append(ComparisonNote(text, "began on cold nodes, which can be slower", NoteRank.HANDICAP, on_new_nodes))
     notes += notes_on_sides(old, new)
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
     if not before.is_drill and before.faults and after.faults and before.faults != after.faults:
         metrics = [metric for metric in metrics if metric not in ELECTION_METRICS]
         faults = f"{_fault_kinds_text(before)} against {_fault_kinds_text(after)}"
         notes.append(ComparisonNote(f"the elections are of different faults ({faults}): not compared"))
-    rows = compare_samples(metrics, old_samples, new_samples)
-    if differ_in_key_count(old, new) and not anyway:
-        rows = tuple(_unless_keys_can_explain(row, old, new) for row in rows)
-    rows = _with_final_verdicts(rows, before, after)
+    rows = compare_samples(
+        metrics,
+        old_samples,
+        new_samples,
+        on_new_nodes=on_new_nodes,
+        with_more_keys=None if anyway else _side_with_more_keys(old, new),
+        are_comparable=not (anyway and _obstacles(before, after)),
+    )
+    rows = _without_explained_verdicts(rows, before, after)
     omitted = omitted_percentiles_text(old, metrics)
     texts = [*(note.text for note in notes), omitted, too_few_samples_text(rows, old, new)]
     differences = cluster_differences(before.manifests, after.manifests)
@@ -109,16 +124,13 @@ def _compare_pooled(before: PooledSamples, after: PooledSamples, *, anyway: bool
         cluster_differences=tuple(difference for difference in differences if difference not in reasons),
         omitted_metrics_note=omitted,
         ranked_notes=tuple(notes),
+        on_new_nodes=on_new_nodes,
     )
 
 
-def _with_final_verdicts(
+def _without_explained_verdicts(
     rows: Sequence[MetricComparison], before: PooledSamples, after: PooledSamples
 ) -> tuple[MetricComparison, ...]:
-    """Add the verdicts on large changes, and then take back those that something else can explain."""
-    if not _obstacles(before, after):
-        on_new_nodes = side_on_new_nodes(before.manifests, after.manifests)
-        rows = [with_verdict_on_large_change(row, before.samples, after.samples, on_new_nodes) for row in rows]
     rows = without_unproven_verdicts(rows, before.lower_bounds, after.lower_bounds)
     if earlier_rule.rules_differ([*before.samples, *after.samples]):
         return tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in rows)
@@ -144,13 +156,10 @@ def _obstacles(before: PooledSamples, after: PooledSamples, *, anyway: bool = Fa
     return {remedy: reasons for remedy, reasons in reasons_by_remedy.items() if reasons}
 
 
-def _unless_keys_can_explain(compared: MetricComparison, old: Side, new: Side) -> MetricComparison:
-    """Keep a verdict only if a test has found the side with more keys to be the better one."""
-    with_more_keys = "new" if (new.entries_before or 0) > (old.entries_before or 0) else "old"
-    if compared.adjusted_p is not None and compared.better_side == with_more_keys:
-        return compared
-    verdict = ComparisonVerdict.KEYS_DIFFER
-    return replace(compared, shift_low=None, shift_high=None, p=None, adjusted_p=None, verdict=verdict)
+def _side_with_more_keys(old: Side, new: Side) -> OldOrNew | None:
+    if not differ_in_key_count(old, new):
+        return None
+    return "new" if (new.entries_before or 0) > (old.entries_before or 0) else "old"
 
 
 def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:

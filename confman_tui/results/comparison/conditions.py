@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from enum import StrEnum
+from statistics import fmean
+from typing import Literal
 
 import msgspec
 
-from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES
+from confman_tui.core.errors import Bottleneck
+from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.disturbances import ClusterIncident, incidents_in
 from confman_tui.results.model import ReadRole, ScenarioResult
 from confman_tui.results.node_timings import NodeTimings, node_timings_of
 from confman_tui.results.pacing import pacer_of
 
+LARGE_FACTOR = 2.5
+"""Single runs of an unchanged cluster differ by less, in throughput and p50."""
 MIN_SUCCESSES = 50
+_BUSIER_BY_SHARE = 0.15
+_CLIENT_CAUSES = NOT_THE_CLUSTERS_CAUSES | LOCAL_CAUSES
 _MIN_SUCCESSES_OF_NODE = 10
 _MIN_SILENT_SHARE = 0.25
 _MIN_SILENT_S = 2.0
@@ -26,9 +34,25 @@ class Flaw(StrEnum):
     FAULT = "a fault"
     SILENT_NODE = "a silent node"
     GENERATOR_BOUND = "generator limit"
+    BUSY_MACHINE = "busy machine"
+    NODES_FILL_MACHINE = "nodes fill machine"
+    CPU_QUOTA = "CPU quota"
+    MACHINE_LIMIT = "machine limit"
     CLIENT_FAILURES = "client errors"
     STOPPED = "an early stop"
     FEW_SUCCESSES = "few successes"
+
+
+_FLAW_BY_BOTTLENECK = {
+    Bottleneck.GENERATOR: Flaw.GENERATOR_BOUND,
+    Bottleneck.OTHER_PROGRAMS: Flaw.BUSY_MACHINE,
+    Bottleneck.NODES: Flaw.NODES_FILL_MACHINE,
+    Bottleneck.CPU_QUOTA: Flaw.CPU_QUOTA,
+    Bottleneck.UNKNOWN: Flaw.MACHINE_LIMIT,
+    Bottleneck.NOT_RECORDED: Flaw.MACHINE_LIMIT,
+}
+MACHINE_FLAWS = frozenset(_FLAW_BY_BOTTLENECK.values())
+_FLAWS_THAT_EXPLAIN_FAILURES = frozenset((Flaw.INVALID, Flaw.FAULT, Flaw.SILENT_NODE, *ClusterIncident))
 
 
 class RunConditions(msgspec.Struct, frozen=True):
@@ -43,20 +67,44 @@ class RunConditions(msgspec.Struct, frozen=True):
     node_timings: NodeTimings = msgspec.field(default_factory=dict)
     slowest_node_p50_us: int | None = None
     """None for a mix, in which the nodes get different kinds of requests."""
+    requests: int = 0
+    counted_failures: int = 0
+    """The failed requests that are the cluster's; 0 if the run had a fault, an election or the like."""
+    is_broken: bool = False
+    """Whether it ran to its end without any success, which neither a fault nor the client explains."""
 
 
 def conditions_of(result: ScenarioResult) -> RunConditions:
     machine = result.machine
+    flaw = _flaw_of(result)
     return RunConditions(
         reads_ok=result.outcome.reads_ok,
         writes_ok=result.outcome.writes_ok,
-        flaw=_flaw_of(result),
+        flaw=flaw,
         others_cpu_share=machine.others / machine.cores if machine is not None and machine.cores else None,
         read_role=result.read_role,
         pacer=pacer_of(result),
         node_timings=node_timings_of(result),
         slowest_node_p50_us=_slowest_node_p50_us(result),
+        requests=result.outcome.requests,
+        counted_failures=0 if flaw in _FLAWS_THAT_EXPLAIN_FAILURES else _failures_of_cluster(result),
+        is_broken=_is_broken(result, flaw),
     )
+
+
+def _failures_of_cluster(result: ScenarioResult) -> int:
+    by_cause = result.outcome.failures_by_cause
+    return result.outcome.failures - sum(by_cause.get(cause, 0) for cause in _CLIENT_CAUSES)
+
+
+def _is_broken(result: ScenarioResult, flaw: Flaw | ClusterIncident | None) -> bool:
+    """An election explains that nothing succeeded only if it did not end."""
+    outcome = result.outcome
+    if outcome.stopped_early or flaw in (Flaw.INVALID, Flaw.FAULT, ClusterIncident.UNOBSERVED):
+        return False
+    if any(election.serving_s is None and not election.stalled for election in result.elections):
+        return False
+    return outcome.failures == outcome.requests and _failures_of_cluster(result) > outcome.failures / 2
 
 
 def _slowest_node_p50_us(result: ScenarioResult) -> int | None:
@@ -84,9 +132,34 @@ def _flaw_of(result: ScenarioResult) -> Flaw | ClusterIncident | None:
     if had_silent_node(result):
         return Flaw.SILENT_NODE
     if result.generator_bound is not None:
-        return Flaw.GENERATOR_BOUND
-    if any(map(outcome.failures_by_cause.get, NOT_THE_CLUSTERS_CAUSES)):
+        return _FLAW_BY_BOTTLENECK[result.generator_bound.bottleneck]
+    if any(map(outcome.failures_by_cause.get, _CLIENT_CAUSES)):
         return Flaw.CLIENT_FAILURES
     if outcome.stopped_early:
         return Flaw.STOPPED
     return Flaw.FEW_SUCCESSES if outcome.requests - outcome.failures < MIN_SUCCESSES else None
+
+
+def side_with_slow_node(old: Sequence[RunConditions], new: Sequence[RunConditions]) -> Literal["old", "new"] | None:
+    """Return the side whose slowest node was far slower than the other side's. That side can still look faster: while
+    the users of slow followers wait, those of the leader have the machine to themselves, and send most requests."""
+    before = [run.slowest_node_p50_us for run in old if run.slowest_node_p50_us]
+    after = [run.slowest_node_p50_us for run in new if run.slowest_node_p50_us]
+    if not (before and after):
+        return None
+    if fmean(after) >= LARGE_FACTOR * fmean(before):
+        return "new"
+    return "old" if fmean(before) >= LARGE_FACTOR * fmean(after) else None
+
+
+def was_busier(runs: Sequence[RunConditions], others: Sequence[RunConditions]) -> bool:
+    """Return whether other programs are known to have taken clearly more of the machine during ``runs``."""
+    own_shares = [run.others_cpu_share for run in runs if run.others_cpu_share is not None]
+    other_shares = [run.others_cpu_share for run in others if run.others_cpu_share is not None]
+    return bool(own_shares and other_shares) and fmean(own_shares) - fmean(other_shares) >= _BUSIER_BY_SHARE
+
+
+def read_roles_differ(runs: Sequence[RunConditions], others: Sequence[RunConditions]) -> bool:
+    own_roles = {run.read_role for run in runs if run.read_role}
+    other_roles = {run.read_role for run in others if run.read_role}
+    return bool(own_roles and other_roles) and len(own_roles | other_roles) > 1

@@ -8,7 +8,6 @@ from typing import Any
 from confman_tui import __version__
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
-from confman_tui.results.comparison.new_nodes import new_nodes_text
 from confman_tui.results.comparison.text import more_failures_text, overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.node_timings import timings_document
@@ -26,12 +25,11 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
         "comparisons": [comparison_document(one) for one in comparisons],
     }
     if problems:
-        document["problems"] = list(problems)
+        document["problems"] = list(map(str, problems))
     return document
 
 
 def comparison_document(comparison: RunComparison) -> dict[str, Any]:
-    on_new_nodes = new_nodes_text(comparison.old.manifests, comparison.new.manifests)
     return {
         "name": comparison.name,
         "step": comparison.step,
@@ -45,7 +43,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "metrics": [_metric_json(one) for one in comparison.metrics],
         "notes": [
             *comparison.failures,
-            *filter(None, [more_failures_text([comparison]), on_new_nodes]),
+            *filter(None, [more_failures_text([comparison])]),
             *comparison.notes,
         ],
     }
@@ -82,6 +80,9 @@ def _metric_json(compared: MetricComparison) -> dict[str, Any]:
         "factor": rounded(compared.ratio.factor) if compared.ratio else None,
         "factor_needed": rounded(compared.ratio.needed) if compared.ratio else None,
         "factor_raised_by": list(map(str, compared.ratio.handicaps)) if compared.ratio else [],
+        "band_slower": rounded(compared.band.slower) if compared.band else None,
+        "band_faster": rounded(compared.band.faster) if compared.band else None,
+        "left_out": str(compared.left_out or ""),
         "old_values": [rounded(value) for value in compared.old_values],
         "new_values": [rounded(value) for value in compared.new_values],
     }

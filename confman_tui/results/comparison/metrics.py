@@ -50,6 +50,8 @@ OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES = map(
 CAPACITY, THROUGHPUT, FAILURE_RATE, CLIENT_STALL = _compared(
     table.BY_NAME[name] for name in ("capacity_rps", "rps", "failed", "client_stall_s")
 )
+SPEED_METRIC_NAMES = ("rps", "p50_us", "reads_p50_us", "writes_p50_us")
+"""The metrics of speed in which a single run can show a change."""
 
 MetricValues = Mapping[str, float | None]
 """Values by metric name, each in the metric's unit; None or missing if unknown."""

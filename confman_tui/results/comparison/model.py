@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import IntEnum, StrEnum, auto
+from math import inf
 from typing import Literal
 
 import msgspec
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.comparison.conditions import RunConditions
+from confman_tui.results.comparison.conditions import Flaw, RunConditions
+from confman_tui.results.comparison.disturbances import ClusterIncident
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.node_timings import NodeTimings, median_timings
 
@@ -25,7 +27,7 @@ class ComparisonVerdict(StrEnum):
     NO_DIFFERENCE = "no difference shown"
     """The change is within the run-to-run noise, or too small to matter; the runs may still differ."""
     TOO_FEW = "too few runs to say"
-    """The runs are too few for a test, and the change is not one that `large_changes` decides."""
+    """The runs are too few for a test, and the change is not outside its `NoiseBand`."""
     NOT_SEPARATED = "not separated from drift"
     """The sides did not take turns often enough, so the change may be the machine's."""
     KEYS_DIFFER = "key counts differ"
@@ -39,6 +41,7 @@ class ComparisonVerdict(StrEnum):
 
 
 UNDECIDED_VERDICTS = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
+WITHHELD_VERDICTS = (ComparisonVerdict.FAILURES_DIFFER, ComparisonVerdict.LOWER_BOUND, ComparisonVerdict.RULES_DIFFER)
 
 
 class Handicap(StrEnum):
@@ -50,8 +53,34 @@ class Handicap(StrEnum):
     MORE_KEYS = "more_keys"
 
 
+class SidesFlaw(StrEnum):
+    """Why a metric gets no verdict, if it is not a flaw of single runs."""
+
+    NOT_COMPARABLE = "not comparable"
+    SLOWER_NODE = "a node is slower"
+    FASTER_NODE = "a node is faster"
+    OVERLAP = "the runs overlap"
+    """The runs of one side differ as much as the sides."""
+
+
+class NoiseBand(msgspec.Struct, frozen=True):
+    """How much ``slower`` and how much ``faster`` the new side could be without any change. These are factors or, for
+    failed requests, differences in their share."""
+
+    base: float
+    """The width before any handicap."""
+    slower: float
+    faster: float
+    new_handicaps: tuple[Handicap, ...] = ()
+    """What has widened ``slower``."""
+    old_handicaps: tuple[Handicap, ...] = ()
+    """What has widened ``faster``."""
+    is_of_repeats: bool = False
+    """Whether ``base`` is that of repeats whose ranges are apart."""
+
+
 class SpeedRatio(msgspec.Struct, frozen=True):
-    """By what ``factor`` one side was slower, and what is ``needed`` for a verdict without a test."""
+    """By what ``factor`` one side was slower, and the edge of the noise band, which is ``needed`` for a verdict."""
 
     factor: float
     slower_side: OldOrNew
@@ -67,6 +96,7 @@ class SpeedRatio(msgspec.Struct, frozen=True):
 class NoteRank(IntEnum):
     """The order in which notes get one of the overview's few places."""
 
+    SKIPPED_SUITE = auto()
     NODE_TIMINGS = auto()
     CLUSTER = auto()
     HANDICAP = auto()
@@ -135,6 +165,14 @@ class ComparedMetric:
         return ComparisonVerdict.BETTER if (shift > 0) == self.more_is_better else ComparisonVerdict.WORSE
 
 
+def speedup_of(metric: ComparedMetric, old: float, new: float) -> float:
+    """Return the factor by which the new value is better, so that 0.5 is twice as bad."""
+    above, below = (new, old) if metric.more_is_better else (old, new)
+    if not below:
+        return inf if above else 1.0
+    return above / below
+
+
 @dataclass(frozen=True, slots=True)
 class MetricComparison:
     metric: ComparedMetric
@@ -161,7 +199,11 @@ class MetricComparison:
     old_is_lower_bound: bool = False
     new_is_lower_bound: bool = False
     ratio: SpeedRatio | None = None
-    """Set if no test could decide, and the rule for large changes covers the metric and the runs."""
+    """Where the change lies in its ``band``; None without a band, for failures, and if it was ``left_out``."""
+    band: NoiseBand | None = None
+    """Set if no test could decide, and so few runs can show a change in this metric."""
+    left_out: Flaw | ClusterIncident | SidesFlaw | None = None
+    """Why there is no verdict even outside the ``band``."""
 
     @property
     def better_side(self) -> OldOrNew | None:
@@ -254,6 +296,8 @@ class RunComparison:
     """The ``notes`` that the overview chooses from."""
     step: str = ""
     """The step of a series, such as ``10 KB``, unless the name has it."""
+    on_new_nodes: OldOrNew | None = None
+    """The side that cold nodes may have slowed."""
 
     @property
     def title(self) -> str:
@@ -277,6 +321,19 @@ class RunComparison:
     @property
     def is_worse(self) -> bool:
         return bool(self.metrics_with_verdict(ComparisonVerdict.WORSE))
+
+
+class UncomparedRows(str):
+    """The message that scenarios were not compared. It also has their ``titles``, and the ``reason`` in a few words."""
+
+    titles: tuple[str, ...]
+    reason: str
+
+    def __new__(cls, text: str, titles: Sequence[str] = (), reason: str = "") -> UncomparedRows:
+        message = super().__new__(cls, text)
+        message.titles = tuple(titles)
+        message.reason = reason
+        return message
 
 
 class NotComparableError(UsageError):

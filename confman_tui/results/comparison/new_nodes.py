@@ -1,34 +1,95 @@
-"""Finds out whether only one side of a comparison was measured on newly started nodes. Confman's are several times
-slower for their first minute, while .NET compiles, and any system starts with cold caches."""
+"""Finds out whether only one side of a comparison was measured on cold nodes.
+
+Confman's nodes are several times slower while .NET compiles, which it does under load: idle time helps little. So they
+are warm after a minute of load, as far as saved runs show it. Other systems' nodes are warm at the age of a minute."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Literal
+from collections.abc import Collection, Sequence
+from statistics import median_low
 
+from confman_tui.results.comparison.model import OldOrNew
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.related_runs import without_copies
 
 NEW_FOR_S = 60.0
+_KINDS_WITH_LOAD = ("scenario", "step", "drill")
+_START_TOLERANCE_S = 2.0
+"""Two sessions can find start times for one process that differ by this much."""
 
 
-def side_on_new_nodes(old: Sequence[Manifest], new: Sequence[Manifest]) -> Literal["old", "new"] | None:
-    """Return the side with a run that began on new nodes, if the other side is not known to have one too."""
-    old_is_new = any(age_s < NEW_FOR_S for age_s in _known_ages_s(old))
-    new_is_new = any(age_s < NEW_FOR_S for age_s in _known_ages_s(new))
-    if old_is_new == new_is_new:
+def side_on_new_nodes(
+    old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()
+) -> OldOrNew | None:
+    """Return the side that cold nodes may have slowed. ``saved`` are the other runs of the output folder."""
+    if _warms_under_load(old, new):
+        old_s = _served_s(old, (*saved, *old, *new))
+        new_s = _served_s(new, (*saved, *old, *new))
+        old_is_cold = _has_served_less(old_s, new_s)
+        new_is_cold = _has_served_less(new_s, old_s)
+    else:
+        old_is_cold = any(age_s < NEW_FOR_S for age_s in _known_ages_s(old))
+        new_is_cold = any(age_s < NEW_FOR_S for age_s in _known_ages_s(new))
+    if old_is_cold == new_is_cold:
         return None
-    return "old" if old_is_new else "new"
+    return "old" if old_is_cold else "new"
 
 
-def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest]) -> str:
+def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()) -> str:
     """Return a sentence on `side_on_new_nodes`; empty if there is none."""
-    side = side_on_new_nodes(old, new)
+    side = side_on_new_nodes(old, new, saved)
     if side is None:
         return ""
     own, others = (old, new) if side == "old" else (new, old)
+    if _warms_under_load(old, new):
+        own_s = _served_s(own, (*saved, *old, *new))
+        others_s = _served_s(others, (*saved, *old, *new))
+        theirs = "the other side's is unknown" if others_s is None else f"the other side's had {others_s:,.0f} s"
+        return f"the {side} side began on cold nodes, after {own_s:.0f} s of load in saved runs ({theirs})"
     text = f"the {side} side began on new nodes, {min(_known_ages_s(own)):.0f} s after their start"
     text = f"only {text}" if _known_ages_s(others) else f"{text} (the other side's age is unknown)"
     return f"{text}: such nodes can be several times slower for a minute"
+
+
+def _warms_under_load(old: Sequence[Manifest], new: Sequence[Manifest]) -> bool:
+    return all(run.cluster.system == "Confman" for run in (*old, *new))
+
+
+def _has_served_less(own_s: float | None, other_s: float | None) -> bool:
+    if own_s is None or own_s >= NEW_FOR_S:
+        return False
+    return other_s is None or own_s < other_s / 2
+
+
+def _served_s(side: Sequence[Manifest], saved: Collection[Manifest]) -> float | None:
+    """Return the seconds of load that the nodes had served when the side's middle run began to measure."""
+    groups = {run.group for run in side if run.group}
+    loads = without_copies(run for run in saved if run.kind in _KINDS_WITH_LOAD)
+    repeats = [run for run in loads if run.group in groups]
+    served_s = [
+        run.warmup_s + sum(_load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
+        for run in without_copies([*side, *repeats])
+        if run.cluster.nodes_started is not None
+    ]
+    return median_low(served_s) if served_s else None
+
+
+def _ran_earlier_on_same_nodes(other: Manifest, run: Manifest) -> bool:
+    nodes_started = run.cluster.nodes_started
+    if nodes_started is None or other.cluster.nodes_started is None or other.started >= run.started:
+        return False
+    if other.cluster.nodes_started == nodes_started:
+        return True
+    is_close = abs(other.cluster.nodes_started - nodes_started) <= _START_TOLERANCE_S
+    return is_close and other.started > nodes_started and not set(other.cluster.nodes).isdisjoint(run.cluster.nodes)
+
+
+def _load_s(run: Manifest) -> float:
+    """Return the run's length with its warm-up. That of an aborted run is unknown, and counts as 0."""
+    length_s = run.warmup_s + (run.duration_s or 0.0)
+    if run.ended is None:
+        return length_s if run.complete else 0.0
+    return min(length_s, max(0.0, run.ended - run.started))
 
 
 def _known_ages_s(runs: Sequence[Manifest]) -> list[float]:

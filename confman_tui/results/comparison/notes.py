@@ -8,9 +8,8 @@ from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.text.numbers import counted, name_list, seconds
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import differ_in_key_count, minor_differences
-from confman_tui.results.comparison.conditions import had_silent_node
+from confman_tui.results.comparison.conditions import had_silent_node, read_roles_differ, was_busier
 from confman_tui.results.comparison.disturbances import incidents_in
-from confman_tui.results.comparison.large_changes import read_roles_differ, was_busier
 from confman_tui.results.comparison.metrics import OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES
 from confman_tui.results.comparison.model import (
     ComparedMetric,

@@ -7,11 +7,11 @@ from datetime import datetime
 from math import inf, log
 
 from confman_tui.core.text.numbers import plural_s, three_digits
-from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
-from confman_tui.results.comparison.large_changes import LARGE_FACTOR
+from confman_tui.results.comparison.conditions import LARGE_FACTOR
 from confman_tui.results.comparison.model import (
     SMALL_CHANGE,
     UNDECIDED_VERDICTS,
+    WITHHELD_VERDICTS,
     ComparedMetric,
     ComparisonUnit,
     ComparisonVerdict,
@@ -21,7 +21,7 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DRIFT_FACTOR
+from confman_tui.results.model import DRIFT_FACTOR, TAIL_DRIFT_FACTOR
 
 DISPLAY_UNITS = {
     ComparisonUnit.PER_SECOND: "req/s",
@@ -43,15 +43,14 @@ LEGEND = (
     "extended to 0",
 )
 DRIFT_LEGEND = (
-    "better, worse without an interval: the ranges of the runs don't overlap, and the values differ by a factor of "
-    f"more than {DRIFT_FACTOR:g} ({TAIL_DRIFT_FACTOR:g} for tail latency)"
+    "better, worse from repeats: their ranges don't overlap, and the values differ by a factor of more than "
+    f"{DRIFT_FACTOR:g} ({TAIL_DRIFT_FACTOR:g} for tail latency), or by more if something else could have slowed a side"
 )
 LARGE_CHANGE_LEGEND = (
     f"better, worse from few runs: throughput or p50 differs by a factor of {LARGE_FACTOR:g}, or by more if something "
     "else could have slowed the slower side"
 )
 MIXED_ANSWER = "partly worse, partly better"
-_WITHHELD = (ComparisonVerdict.FAILURES_DIFFER, ComparisonVerdict.LOWER_BOUND, ComparisonVerdict.RULES_DIFFER)
 _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
@@ -102,7 +101,7 @@ def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
     found = {metric.verdict for one in comparisons for metric in one.metrics}
     if found.issuperset(_CHANGED):
         return MIXED_ANSWER
-    by_precedence = (*_CHANGED, *UNDECIDED_VERDICTS, *_WITHHELD, ComparisonVerdict.NO_DIFFERENCE)
+    by_precedence = (*_CHANGED, *UNDECIDED_VERDICTS, *WITHHELD_VERDICTS, ComparisonVerdict.NO_DIFFERENCE)
     return next((verdict for verdict in by_precedence if verdict in found), "not compared")
 
 
@@ -152,7 +151,7 @@ def main_change_texts(
 def _telling_rows(comparison: RunComparison) -> list[MetricComparison]:
     """Return the metrics that a headline may name. Where failures differ, which it says, they need a verdict."""
     if failing_side(comparison.metrics) is None:
-        return [row for row in comparison.metrics if row.verdict not in _WITHHELD]
+        return [row for row in comparison.metrics if row.verdict not in WITHHELD_VERDICTS]
     return [row for row in comparison.metrics if row.verdict in _CHANGED and row.metric.name != "failed"]
 
 
@@ -185,10 +184,10 @@ def _size_of_change(compared: MetricComparison) -> float:
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
     """Explain how the verdicts of these comparisons were reached."""
     lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
-    untested = [row for comparison in comparisons if not comparison.is_tested for row in comparison.metrics]
-    if any(row.verdict is ComparisonVerdict.NOT_SEPARATED or (row.better_side and not row.ratio) for row in untested):
+    bands = [row.band for comparison in comparisons for row in comparison.metrics if row.band and row.ratio]
+    if any(band.is_of_repeats for band in bands):
         lines.append(DRIFT_LEGEND)
-    if any(row.ratio for comparison in comparisons for row in comparison.metrics):
+    if any(not band.is_of_repeats for band in bands):
         lines.append(LARGE_CHANGE_LEGEND)
     return lines
 
@@ -228,7 +227,7 @@ def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
         if rows := comparison.metrics_with_verdict(verdict):
             parts.append(f"{verdict}: {listed(sorted(rows, key=lambda row: row.metric.name not in _MAIN_METRICS))}")
-    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *UNDECIDED_VERDICTS, *_WITHHELD):
+    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *UNDECIDED_VERDICTS, *WITHHELD_VERDICTS):
         if count := len(comparison.metrics_with_verdict(verdict)):
             whole = count == len(comparison.metrics)
             parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")

@@ -62,7 +62,7 @@ async def run_scenario(
     plan = plan_for(session, scenario, step)
     previous: PreviousSuite | PreviousRun | None = baseline
     if previous is None and step is None and not session.is_sample:
-        previous = PreviousRun(effective_settings(session), name_of_run(plan))
+        previous = await asyncio.to_thread(PreviousRun, effective_settings(session), name_of_run(plan))
     done: ScenarioResult | None = None  # all repeats so far
     for number in range(1, _repeat_count(session, step) + 1):
         run = await _prepare_run(session, scenario, step, number, fresh=fresh)

@@ -83,10 +83,11 @@ def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> Compared
     `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
     before = _with_repeats(store, old, new)
     after = _with_repeats(store, new, old)
+    saved = store.runs()
     try:
-        comparison = compare_runs(before, after)
+        comparison = compare_runs(before, after, saved=saved)
     except NotComparableError:
-        comparison = compare_runs(before, after, anyway=True)
+        comparison = compare_runs(before, after, anyway=True, saved=saved)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
     return ComparedRuns(comparison, earlier, later, (old, new))
 

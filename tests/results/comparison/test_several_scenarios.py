@@ -1,7 +1,6 @@
-"""What a comparison of several scenarios begins with, and what it says of new nodes."""
+"""What a comparison of several scenarios begins with."""
 
 import re
-from dataclasses import replace
 
 import pytest
 
@@ -11,10 +10,7 @@ from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
-from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
-from confman_tui.results.manifest import ClusterInfo
-from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
-from tests.support.result_samples import START
+from tests.support.compared_runs import in_turn, keep, result_of_seed
 
 NAMES = ("write-1u", "write-10u", "read-1u", "read-10u", "mixed-10u")
 
@@ -46,11 +42,11 @@ def test_the_first_line_names_the_largest_change_and_one_table_follows(tmp_path)
     slower = dict(zip(NAMES, (1.2, 0.5, 0.6, 1.7, 1.0), strict=True))
     text = brief_text([compared(tmp_path, name, factor) for name, factor in slower.items()])
     headline, table, sides = text.split("\n\n")
-    assert re.fullmatch(r"▲ too few runs to say: write-10u 2(\.1)?× as fast; needs 2.5×", headline)
+    assert re.fullmatch(r"▲ no clear change: write-10u 2(\.1)?× as fast; X or ab measures small changes", headline)
     heading, *rows = table.splitlines()[:6]
     assert heading.split() == ["scenario", "req/s", "p50", "ms", "p99", "ms", "verdict"]
     assert [row.split()[0] for row in rows] == list(NAMES)
-    assert re.fullmatch(r"read-10u( +[\d.]+→[\d.]+){3} +1.7× slower; needs 2.5×", rows[3])
+    assert re.fullmatch(r"read-10u( +[\d.]+→[\d.]+){3} +1.8× slower; needs 2.5×", rows[3])
     assert sides.endswith("run `confman-tui ab`")
     assert len(text.splitlines()) < 16
 
@@ -82,47 +78,3 @@ def test_anyway_still_gives_that_verdict_with_its_warning(tmp_path):
 def test_a_single_run_or_a_suite_on_other_data_is_refused(tmp_path, suite_keys):
     with pytest.raises(NotComparableError, match="900 against 540; start both from the seeded data"):
         compared(tmp_path, "read-1u", 1.0, old=(100, 900), new=(suite_keys, 540))
-
-
-def run_on_nodes(started_s, nodes_started_s, **changes):
-    nodes_started = None if nodes_started_s is None else START + nodes_started_s
-    return manifest("run", started=START + started_s, cluster=ClusterInfo(nodes_started=nodes_started), **changes)
-
-
-@pytest.mark.parametrize(
-    ("old", "new", "side"),
-    [
-        pytest.param((0, -500), (300, 290), "new", id="restarted in between"),
-        pytest.param((0, -10), (300, -10), "old", id="the first suite after a start"),
-        pytest.param((0, -10), (30, -10), None, id="both within the first minute of the same nodes"),
-        pytest.param((0, None), (300, 290), "new", id="one age is unknown"),
-        pytest.param((0, -10), (300, 290), None, id="both are new"),
-        pytest.param((0, -500), (300, 200), None, id="neither is new"),
-        pytest.param((0, None), (300, None), None, id="no age is known"),
-    ],
-)
-def test_which_side_began_on_new_nodes(old, new, side):
-    sides = [run_on_nodes(*old)], [run_on_nodes(*new)]
-    assert side_on_new_nodes(*sides) == side
-    text = new_nodes_text(*sides)
-    assert (f"the {side} side began on new nodes, 10 s after their start" in text) == (side is not None)
-    assert text.startswith("only") == (side is not None and old[1] is not None)
-
-
-@pytest.mark.parametrize(("new_age_s", "side"), [(20, None), (90, "old")])
-@pytest.mark.parametrize("into_suite_s", [0, 45, 80])
-def test_all_runs_of_two_suites_agree_on_new_nodes(into_suite_s, new_age_s, side):
-    old = run_on_nodes(into_suite_s, -8, suite_started=START)
-    new = run_on_nodes(300 + into_suite_s, 300 - new_age_s, suite_started=START + 300)
-    assert side_on_new_nodes([old], [new]) == side
-
-
-def test_a_minute_of_warm_up_makes_nodes_old():
-    assert side_on_new_nodes([run_on_nodes(0, -500)], [run_on_nodes(300, 290, warmup_s=60.0)]) is None
-
-
-def test_new_nodes_are_said_once_and_in_json(tmp_path):
-    comparisons = [compared(tmp_path, name, 1.0) for name in NAMES[:2]]
-    comparisons = [replace(one, new=replace(one.new, manifests=(run_on_nodes(300, 290),))) for one in comparisons]
-    assert brief_text(comparisons).count("began on new nodes") == 1
-    assert "began on new nodes" in comparisons_document(comparisons)["comparisons"][0]["notes"][0]

@@ -145,7 +145,7 @@ def test_saved_results_are_read_back(tmp_path):
     [
         ([100, 104, 96], [103, 101, 105], "req/s 3.0 % more, within the noise (± "),
         ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, not separated from drift"),
-        ([100, 101, 99], [200, 201, 199], "req/s 100.0 % more, more than drift explains"),
+        ([100, 101, 99], [200, 201, 199], "; better: reads are 2× as fast"),
         ([100, 104, 96], [97], "req/s 3.0 % less, within the noise (± "),
         ([100], [103], "one run each can't distinguish such a difference from noise; --repeat measures the noise"),
     ],

@@ -1,26 +1,29 @@
-"""One run on each side: only a change that unchanged clusters don't show is better or worse."""
+"""Without a test, only a change outside its noise band is better or worse."""
 
 import csv
 from dataclasses import replace
 from functools import cache
 from itertools import permutations
 from pathlib import Path
+from zlib import crc32
 
 import pytest
 from msgspec import structs
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.metrics.histogram import encode, histogram_of
 from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import NodeOutcome
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.tables.comparison_notes import brief_notes
-from confman_tui.presentation.tables.comparison_overview import overview_table
 from confman_tui.results.comparison.answer import changed_timings_text, overall_answer, row_verdict_texts
 from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
+from confman_tui.results.comparison.row_change import row_change
 from confman_tui.results.comparison.text import overall_verdict
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.manifest import ClusterInfo
@@ -31,24 +34,42 @@ from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
 from tests.support.result_samples import NODES, START, election, node_metrics, outcome, result
 
 RECORDED = Path(__file__).parents[2] / "data/confman-suites.csv"
-"""The figures of twelve default suites on a real Confman, with the nodes and the load on two cores."""
+"""The figures of default suites on a real Confman, with the nodes and the load on two cores."""
 UNCHANGED = ("same-1", "same-2", "same-3", "same-6", "kept-1", "warm-1", "busy-1")
+UNCHANGED_AND_QUIET = ("quiet-cold-1", "quiet-cold-2", "quiet-warm-1", "quiet-warm-2")
 
 
-def run(p50_ms=10, *, name="write-10u", keys=1000, age_s=500, others=0.0, totals=None, **changes):
+def run(p50_ms=10, *, name="write-10u", keys=1000, is_cold=False, others=0.0, totals=None, **changes):
     """Return the manifest and the result of a suite's run; ``others`` is in cores, of two."""
     counts = {"requests": 1000, "writes_ok": 1000, "failures": 0, "failures_by_cause": {}, "p50_us": p50_ms * 1000}
     generator = None if others is None else GeneratorUse({}, usable_cpu=CpuUse(0.0, 0.2, 1.8 - others, others))
+    counts["window_s"] = 15.0
     fields = {"elections": (), "entries_before": keys, "generator": generator, **changes}
-    cluster = ClusterInfo(nodes_started=None if age_s is None else START - age_s)
+    cluster = ClusterInfo(nodes_started=START - 500 if is_cold else None)
     saved = manifest("2027-run", scenario=name, of_scenario=name, suite_entries_before=100, cluster=cluster)
     return saved, result(name, outcome=outcome(**counts | (totals or {})), **fields)
 
 
+def repeats(*p50s_ms, **changes):
+    """Return the manifest and the result of ``--repeat``."""
+    runs = [run(p50_ms, **changes) for p50_ms in p50s_ms]
+    return runs[0][0], repeated([measured for _, measured in runs])
+
+
+def limited_by(bottleneck):
+    return {"generator_bound": GeneratorBound(9, "no core was free", "", bottleneck=bottleneck)}
+
+
+def failing(failures, requests=1000, cause=Cause.TIMEOUT, **totals):
+    counts = {"requests": requests, "failures": failures, "writes_ok": requests - failures}
+    return {"totals": {**counts, "failures_by_cause": {cause: failures}, **totals}}
+
+
 def recorded_run(suite, scenario, read_role, seconds, others_cores, **counts):
-    reads, writes, reads_p50_us, writes_p50_us, keys, age_s = map(int, counts.values())
+    reads, writes, reads_p50_us, writes_p50_us, keys, served_s = map(int, counts.values())
     totals = {
         "ended": START + float(seconds),
+        "window_s": float(seconds),
         "requests": reads + writes,
         "reads_ok": reads,
         "writes_ok": writes,
@@ -56,8 +77,13 @@ def recorded_run(suite, scenario, read_role, seconds, others_cores, **counts):
         "read_histogram": encode(histogram_of({reads_p50_us: reads})),
         "write_histogram": encode(histogram_of({writes_p50_us: writes})),
     }
-    conditions = {"keys": keys, "age_s": age_s, "others": float(others_cores), "read_role": read_role or None}
-    return run(name=scenario, totals=totals, users=1 if scenario.endswith("-1u") else 10, **conditions)
+    conditions = {"keys": keys, "others": float(others_cores), "read_role": read_role or None}
+    users = 1 if scenario.endswith("-1u") else 10
+    saved, measured = run(name=scenario, totals=totals, users=users, **conditions)
+    # one earlier run stands for all the load that its nodes had served
+    started = START + crc32(f"{suite} {scenario}".encode())
+    saved = structs.replace(saved, started=started, cluster=ClusterInfo(nodes_started=started - 500))
+    return saved, measured, structs.replace(saved, id="load", started=started - 400, duration_s=served_s)
 
 
 @cache
@@ -66,21 +92,29 @@ def recorded_suite(name):
 
 
 def compare_recorded(old, new):
-    return list(map(compare_results, recorded_suite(old), recorded_suite(new)))
+    pairs = zip(recorded_suite(old), recorded_suite(new), strict=True)
+    return [compare_results(before[:2], after[:2], [before[2], after[2]]) for before, after in pairs]
 
 
 @pytest.mark.heavy
-def test_no_pair_of_unchanged_suites_is_better_or_worse():
-    assert {overall_verdict(compare_recorded(*pair)) for pair in permutations(UNCHANGED, 2)} == {"too few runs to say"}
+@pytest.mark.parametrize("suites", [UNCHANGED, UNCHANGED_AND_QUIET])
+def test_no_pair_of_unchanged_suites_is_better_or_worse(suites):
+    assert {overall_verdict(compare_recorded(*pair)) for pair in permutations(suites, 2)} == {"too few runs to say"}
+
+
+def test_two_first_suites_are_alike_and_a_second_one_may_be_faster():
+    assert overall_verdict(compare_recorded("quiet-cold-2", "quiet-index-cold-1")) == "better"
+    band = compare_recorded("quiet-cold-1", "quiet-warm-1")[0].metric("p50_us").band
+    assert (band.slower, band.faster, band.old_handicaps) == (2.5, 5, ("new_nodes",))
 
 
 @pytest.mark.parametrize(
     ("suite", "answer"),
     [
-        ("index-1", "better: reads are 3.2× as fast in read-1u"),
-        ("wait-2", "worse: writes are 8.3× slower in write-1u"),
-        ("apply-2", "worse: writes are 3.3× slower in write-1u"),
-        ("often-2", "worse: writes are 3.9× slower in write-10u"),
+        ("index-1", "better: reads are up to 3.3× as fast"),
+        ("wait-2", "worse: writes are up to 8.3× slower"),
+        ("apply-2", "worse: writes are up to 3.3× slower"),
+        ("often-2", "worse: writes are up to 3.9× slower"),
     ],
 )
 def test_a_real_change_is_found_and_never_in_the_wrong_direction(suite, answer):
@@ -93,23 +127,24 @@ def test_a_real_change_is_found_and_never_in_the_wrong_direction(suite, answer):
     ("faster", "slower", "needed"),
     [
         ({}, {}, 2.5),
-        ({}, {"age_s": 10}, 5),
+        ({}, {"is_cold": True}, 5),
         ({}, {"others": 0.32}, 5),
         ({}, {"others": 0.28}, 2.5),
         ({"read_role": "leader"}, {"read_role": "follower"}, 5),
         ({"read_role": "follower"}, {"read_role": "leader"}, 5),
         ({}, {"keys": 1100}, 2.75),
-        ({}, {"age_s": 10, "others": 1.0, "keys": 1500}, 7.5),
+        ({}, {"is_cold": True, "others": 1.0, "keys": 1500}, 7.5),
         ({"read_role": "leader"}, {"others": 1.0, "read_role": "follower"}, 10),
-        pytest.param({"age_s": 10, "others": 1.0, "keys": 3000}, {}, 2.5, id="only the faster side's handicaps"),
-        pytest.param({"age_s": 10, "others": 1.0}, {"age_s": 10, "others": 1.0}, 2.5, id="shared handicaps"),
-        pytest.param({"read_role": "leader"}, {"age_s": None, "others": None, "keys": -1}, 2.5, id="unknown"),
+        pytest.param({"is_cold": True, "others": 1.0, "keys": 3000}, {}, 2.5, id="only the faster side's handicaps"),
+        pytest.param({"is_cold": True, "others": 1.0}, {"is_cold": True, "others": 1.0}, 2.5, id="shared handicaps"),
+        pytest.param({"read_role": "leader"}, {"others": None, "keys": -1}, 2.5, id="unknown"),
     ],
 )
-def test_what_could_have_slowed_the_slower_side_raises_the_factor(faster, slower, needed):
-    fast = run(10, **faster)
+@pytest.mark.parametrize(("count", "base"), [(1, 2.5), (3, 1.5)])
+def test_what_could_have_slowed_a_side_widens_the_band(faster, slower, needed, count, base):
+    fast = repeats(*[10] * count, **faster)
     for share, verdicts in ((1.01, ["old", "new"]), (0.99, [None, None])):
-        slow = run(10 * needed * share, **slower)
+        slow = repeats(*[10 * needed * base / 2.5 * share] * count, **slower)
         assert [
             compare_results(*pair).metric("p50_us").better_side for pair in ((fast, slow), (slow, fast))
         ] == verdicts
@@ -118,7 +153,7 @@ def test_what_could_have_slowed_the_slower_side_raises_the_factor(faster, slower
 @pytest.mark.parametrize(
     ("slower", "text", "verdict"),
     [
-        (run(22, age_s=10), "2.2× slower; new nodes need 5×", "too few runs to say"),
+        (run(22, is_cold=True), "2.2× slower; cold nodes need 5×", "too few runs to say"),
         (run(24.9), "2.49× slower; needs 2.5×", "too few runs to say"),
         (run(30, keys=2000), "3× slower; more keys need 5×", "key counts differ"),
     ],
@@ -126,8 +161,10 @@ def test_what_could_have_slowed_the_slower_side_raises_the_factor(faster, slower
 def test_a_smaller_change_keeps_its_json_value_and_says_what_it_needed(slower, text, verdict):
     compared = compare_results(run(), slower)
     document = comparisons_document([compared])
-    assert (document["verdict"], document["answer"]) == (verdict, f"{verdict}: writes {text}")
-    assert overview_table([compared]).rows[0][-1] == text
+    assert document["verdict"] == verdict
+    assert document["answer"].startswith("no clear change: ")
+    assert document["answer"].endswith(f"{text.partition(';')[0]}; X or ab measures small changes")
+    assert row_verdict_texts(compared)[0] == text
 
 
 def test_a_tail_or_the_median_of_a_mix_gets_no_verdict():
@@ -142,15 +179,92 @@ def test_a_tail_or_the_median_of_a_mix_gets_no_verdict():
         ({"elections": (election(fault=None),)}, "an election"),
         ({"faults": (RunFault(FaultKind.KILL, NODES[0], 3.0, "schedule", step="kill follower @3s"),)}, "a fault"),
         ({"node_times": (NodeTime(NODES[1], down_s=9.0),)}, "a silent node"),
-        ({"generator_bound": GeneratorBound(9, "no core was free", "")}, "generator limit"),
+        (limited_by(Bottleneck.GENERATOR), "generator limit"),
+        (limited_by(Bottleneck.OTHER_PROGRAMS), "busy machine"),
         ({"totals": {"invalid": "a worker was lost"}}, "invalid results"),
         ({"totals": {"stopped_early": True}}, "an early stop"),
         ({"totals": {"requests": 49, "writes_ok": 49}}, "few successes"),
     ],
 )
-def test_a_run_that_does_not_show_the_clusters_speed_is_left_out(changes, reason):
-    for pair in permutations((run(), run(100, **changes))):
-        assert row_verdict_texts(compare_results(*pair))[0] == f"no verdict: {reason}"
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_run_that_does_not_show_the_clusters_speed_is_left_out(changes, reason, count):
+    for pair in permutations((repeats(*[10] * count), repeats(*[100] * count, **changes))):
+        compared = compare_results(*pair)
+        assert not any(row.better_side for row in compared.metrics)
+        assert row_verdict_texts(compared)[0] == f"no verdict: {reason}"
+        assert row_change(compared).factor >= 10
+
+
+def test_repeats_whose_ranges_overlap_have_the_band_of_single_runs_and_no_verdict():
+    change = row_change(compare_results(repeats(10, 10, 50), repeats(40, 40, 40)))
+    assert (change.band.slower, change.left_out, change.row.better_side) == (2.5, "the runs overlap", None)
+
+
+def test_the_change_from_the_previous_run_has_the_same_band():
+    def is_marked(role):
+        old = repeats(10, 10, 10, read_role="leader")
+        comparison = compared_with(old, repeats(20, 20, 20, read_role=role)).comparison
+        return any(change.beyond_drift for change in comparison.changes)
+
+    assert is_marked("leader")
+    assert not is_marked("follower")
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_worse"),
+    [
+        ({}, failing(50), True),
+        ({}, failing(49), False),
+        (failing(100), failing(149), False),
+        ({}, failing(20, 100), True),
+        ({}, failing(9, 50), False),
+        ({}, failing(5, 5), True),
+        (failing(5, 5), failing(5, 5), False),
+        ({}, failing(5, 5, stopped_early=True), False),
+        ({}, {**failing(499), "is_cold": True}, False),
+        ({}, {**failing(500), "is_cold": True}, True),
+        ({}, {**failing(499), "others": 1.0}, False),
+        ({}, {**failing(499), **limited_by(Bottleneck.OTHER_PROGRAMS)}, False),
+        ({}, {**failing(1000), **limited_by(Bottleneck.OTHER_PROGRAMS)}, True),
+        ({}, {**failing(900), "elections": (election(fault=None),)}, False),
+        ({}, {**failing(1000), "elections": (election(fault=None),)}, True),
+        ({}, {**failing(1000), "elections": (election(fault=None, serving_s=None),)}, False),
+        ({}, {**failing(1000), "fault_schedule": "kill leader @1s"}, False),
+        ({}, failing(1000, cause=Cause.DENIED), False),
+        ({}, failing(900, cause=Cause.THROTTLED), False),
+        ({}, failing(900, cause=Cause.OUT_OF_FILES), False),
+    ],
+)
+@pytest.mark.parametrize("count", [1, 2])
+def test_more_failures_are_worse_unless_something_else_can_explain_them(old, new, is_worse, count):
+    sides = repeats(*[10] * count, **old), repeats(*[10] * count, **new)
+    assert compare_results(*sides).is_worse == is_worse
+    assert not compare_results(*reversed(sides)).is_worse
+
+
+@pytest.mark.parametrize(
+    ("reads", "answer"),
+    [
+        ((180, 49), "partly better: writes are up to 9× as fast, but read-1u looks 20× slower"),
+        ((20, 1000), "better: writes are up to 9× as fast"),
+    ],
+)
+def test_a_row_without_a_verdict_that_looks_much_worse_is_in_the_answer(reads, answer):
+    def reader(p50_ms, count):
+        return run(p50_ms, name="read-1u", totals={"requests": count, "reads_ok": count, "writes_ok": 0})
+
+    compared = [compare_results(run(90), run(10)), compare_results(reader(10, 1000), reader(*reads))]
+    assert (overall_verdict(compared), overall_answer(compared)) == ("better", answer)
+    assert overview_page(compared).head.badge.tone == ("warn" if "but" in answer else "good")
+
+
+def test_the_headline_is_the_largest_change_also_if_every_row_is_left_out():
+    busy = limited_by(Bottleneck.OTHER_PROGRAMS)
+    compared = [
+        compare_results(run(10, name="write-1u", **busy), run(11, name="write-1u")),
+        compare_results(run(31, **busy), run(10)),
+    ]
+    assert overall_answer(compared).startswith("no clear change: write-10u looks 3.1× as fast;")
 
 
 def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
@@ -162,9 +276,9 @@ def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
 
 
 def test_failures_and_lost_writes_come_first():
-    failing = compare_results(run(), run(1, totals={"failures": 200, "writes_ok": 800}))
-    assert overall_answer([failing]) == "failed requests rose from 0.00 to 20.0 %; overall: too few runs to say"
-    assert overview_table([failing]).rows[0][-2:] == ("0.00→20.0", "more failures")
+    broken = compare_results(run(), run(1, **failing(200)))
+    assert overall_answer([broken]) == "failed requests rose from 0.00 to 20.0 %; overall: worse"
+    assert row_verdict_texts(broken)[0] == "worse: more failures"
     losing = compare_results(run(), run(1, verification=Verification(acknowledged=1000, checked=1000, lost=3)))
     badge = overview_page([losing]).head.badge
     assert (badge.text.partition(";")[0], badge.tone) == ("3 writes lost or diverged, 0 before", "bad")

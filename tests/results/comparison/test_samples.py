@@ -7,9 +7,9 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.drift import compare_samples, independent_samples
 from confman_tui.results.comparison.metrics import METRICS, THROUGHPUT, Sample, compare_metrics
 from confman_tui.results.comparison.model import NotComparableError
+from confman_tui.results.comparison.samples import compare_samples, independent_samples
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import RateChange
 from confman_tui.settings.faults.kinds import FaultKind
@@ -75,7 +75,7 @@ def test_two_invocations_show_their_numbers_and_only_warn(tmp_path, capsys, how)
     command = repeated_labels(tmp_path, **how)
     assert main(command) == 0
     out, err = capsys.readouterr()
-    assert out.startswith("not separated from drift: ")
+    assert out.startswith("no clear change: ")
     assert "old: before, 5 runs (1 sample) from" in out
     assert "`confman-tui ab` alternates the sides" in " ".join(out.split())
     assert "\nthroughput req/s " in out

@@ -1,0 +1,249 @@
+"""Decides a metric that no statistical test can decide: a verdict is a value outside the metric's noise band.
+
+The band says how much slower, and how much faster, the new side could be without any change. It starts at
+`LARGE_FACTOR`, for throughput and p50 only: unchanged suites of a real Confman differed by up to 2.1 in those, and a
+single run's tails scatter too much. For repeats whose ranges are apart it starts lower, and covers every metric.
+
+Whatever else could have slowed a side widens the band in that direction. Cold nodes or a busy machine double it, as
+unchanged suites then differed by up to 3.8. Reads from a node in another role double it once more, since on the demo
+cluster that alone makes a factor of 2. More keys multiply it by their ratio. A run with a flaw is left out.
+
+Example: the new side's reads take 6 times as long. Only it ran on cold nodes, and it began with 1,500 keys against
+1,000. The band reaches from 2.5 × 2 × 1.5 = 7.5 times slower to 2.5 times as fast, so there is no verdict.
+
+Failed requests have a band too, in points instead of factors.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from math import inf
+from statistics import fmean, median
+
+import msgspec
+
+from confman_tui.results.comparison.conditions import (
+    LARGE_FACTOR,
+    MACHINE_FLAWS,
+    MIN_SUCCESSES,
+    Flaw,
+    RunConditions,
+    read_roles_differ,
+    side_with_slow_node,
+    was_busier,
+)
+from confman_tui.results.comparison.disturbances import ClusterIncident
+from confman_tui.results.comparison.metrics import (
+    ELECTION_METRICS,
+    FAILURE_RATE,
+    SPEED_METRIC_NAMES,
+    Sample,
+    centre_of,
+    known_values,
+)
+from confman_tui.results.comparison.model import (
+    UNDECIDED_VERDICTS,
+    ComparedMetric,
+    ComparisonUnit,
+    ComparisonVerdict,
+    Handicap,
+    MetricComparison,
+    NoiseBand,
+    OldOrNew,
+    SidesFlaw,
+    SignificanceTest,
+    SpeedRatio,
+    speedup_of,
+)
+from confman_tui.results.model import DRIFT_FACTOR, TAIL_DRIFT_FACTOR, drift_factor_of
+
+_HANDICAP_FACTOR = 2.0
+_MIN_DIFFERENCE_S = 0.1
+"""Times near zero change by any factor."""
+_SIZE_UNITS = (ComparisonUnit.BYTES, ComparisonUnit.RATIO)
+_MIN_FAILURES = 20
+FAILURE_BAND = 0.05
+_FAILURE_BAND_OF_REPEATS = 0.01
+_FAILURE_BAND_WITH_HANDICAP = 0.5
+"""By what share of the requests the failures could rise without any change."""
+
+
+class _Runs(msgspec.Struct, frozen=True):
+    """The runs of one side that a metric's band rests on."""
+
+    samples: Sequence[Sample]
+    is_cold: bool
+
+    @property
+    def conditions(self) -> list[RunConditions]:
+        return [sample.conditions for sample in self.samples if sample.conditions]
+
+    @property
+    def mean_keys(self) -> float | None:
+        counts = [sample.entries_before for sample in self.samples if sample.entries_before is not None]
+        return fmean(counts) if counts else None
+
+    def values(self, metric: ComparedMetric) -> tuple[float, ...]:
+        return known_values(metric, [sample.values for sample in self.samples])
+
+    def without_flawed(self, metric: ComparedMetric) -> _Runs:
+        return _Runs([sample for sample in self.samples if _flaw_for(metric, sample) is None], self.is_cold)
+
+
+def with_noise_band(
+    row: MetricComparison,
+    old: Sequence[Sample],
+    new: Sequence[Sample],
+    on_new_nodes: OldOrNew | None,
+    *,
+    are_repeats: bool = False,
+    are_comparable: bool = True,
+) -> MetricComparison:
+    """Give an undecided row its band, and its verdict if it is outside. With a verdict, it has the values of only the
+    runs that the verdict rests on. ``are_repeats`` means that a side has several runs in a row."""
+    if row.verdict not in UNDECIDED_VERDICTS or row.shift is None:
+        return row
+    old_runs = _Runs(old, is_cold=on_new_nodes == "old")
+    new_runs = _Runs(new, is_cold=on_new_nodes == "new")
+    if row.metric.name == FAILURE_RATE.name:
+        return _with_failure_band(row, old_runs, new_runs, are_repeats=are_repeats) if are_comparable else row
+    flaw = _flaw_of_all(row.metric, new) or _flaw_of_all(row.metric, old)
+    left_out = flaw if are_comparable else SidesFlaw.NOT_COMPARABLE
+    if left_out is None:
+        old_runs = old_runs.without_flawed(row.metric)
+        new_runs = new_runs.without_flawed(row.metric)
+    band = _band_of(row.metric, old_runs, new_runs, are_repeats=are_repeats)
+    if band is None:
+        return row
+    row = replace(row, band=band, left_out=left_out)
+    return row if left_out else _decided(row, band, old_runs, new_runs)
+
+
+def _decided(row: MetricComparison, band: NoiseBand, old: _Runs, new: _Runs) -> MetricComparison:
+    metric = row.metric
+    old_values = old.values(metric)
+    new_values = new.values(metric)
+    before = centre_of(metric, old_values) or 0.0
+    after = centre_of(metric, new_values) or 0.0
+    speedup = speedup_of(metric, before, after)
+    if speedup < 1:
+        ratio = SpeedRatio(1 / speedup if speedup else inf, "new", band.slower, band.new_handicaps)
+    else:
+        ratio = SpeedRatio(speedup, "old", band.faster, band.old_handicaps)
+    slow_node = side_with_slow_node(old.conditions, new.conditions)
+    if slow_node not in (None, ratio.slower_side):
+        return replace(row, left_out=SidesFlaw.SLOWER_NODE if slow_node == "new" else SidesFlaw.FASTER_NODE)
+    if not ratio.is_large:
+        return replace(row, ratio=ratio)
+    if not are_apart(old_values, new_values):
+        return replace(row, left_out=SidesFlaw.OVERLAP)
+    shift = after - before
+    verdict = metric.verdict_on(shift)
+    return MetricComparison(
+        metric, old_values, new_values, before, after, shift, verdict=verdict, ratio=ratio, band=band
+    )
+
+
+def _flaw_of_all(metric: ComparedMetric, samples: Sequence[Sample]) -> Flaw | ClusterIncident | None:
+    """Return the first run's flaw if no run without a flaw has the metric."""
+    flaws = [_flaw_for(metric, sample) for sample in samples if sample.values.get(metric.name) is not None]
+    return flaws[0] if flaws and all(flaws) else None
+
+
+def _flaw_for(metric: ComparedMetric, sample: Sample) -> Flaw | ClusterIncident | None:
+    run = sample.conditions
+    if run is None:
+        return None
+    if run.flaw is Flaw.FAULT and metric.unit is ComparisonUnit.SECONDS:
+        return None  # downtime and stalls are what a fault is scheduled for
+    if run.flaw is ClusterIncident.ELECTION and metric in ELECTION_METRICS:
+        return None
+    if run.flaw is not None:
+        return run.flaw
+    if metric.name == "p50_us" and run.reads_ok and run.writes_ok:
+        return Flaw.FEW_SUCCESSES  # of one kind, or it would have its own median; that of a mix can jump
+    successes = {"reads": run.reads_ok, "writes": run.writes_ok}.get(metric.name.partition("_")[0], MIN_SUCCESSES)
+    return Flaw.FEW_SUCCESSES if successes < MIN_SUCCESSES else None
+
+
+def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: bool) -> NoiseBand | None:
+    """Return None for a metric that can get no verdict from so few runs, or with such small values."""
+    old_values = old.values(metric)
+    new_values = new.values(metric)
+    has_ranges = are_repeats and have_ranges(metric, old_values, new_values)
+    if not (has_ranges or metric.name in SPEED_METRIC_NAMES):
+        return None
+    low, high = sorted(centre_of(metric, values) or 0.0 for values in (old_values, new_values))
+    if high < metric.floor or (metric.unit is ComparisonUnit.SECONDS and high - low < _MIN_DIFFERENCE_S):
+        return None
+    drift = TAIL_DRIFT_FACTOR if metric.unit is ComparisonUnit.RATIO else drift_factor_of(metric.name)
+    is_of_repeats = has_ranges and are_apart(old_values, new_values)
+    base = drift if is_of_repeats else max(drift, LARGE_FACTOR)
+    slower_by, new_handicaps = _widening(metric, new, old)
+    faster_by, old_handicaps = _widening(metric, old, new)
+    return NoiseBand(base, base * slower_by, base * faster_by, new_handicaps, old_handicaps, is_of_repeats)
+
+
+def _widening(metric: ComparedMetric, own: _Runs, other: _Runs) -> tuple[float, tuple[Handicap, ...]]:
+    """Return the factor by which something other than the change could have slowed ``own``, and what that is."""
+    factor = 1.0
+    handicaps = []
+    if metric.unit not in _SIZE_UNITS:
+        handicaps = _cold_or_busy(own, other)
+        if handicaps:
+            factor *= _HANDICAP_FACTOR
+        if read_roles_differ(own.conditions, other.conditions):
+            handicaps.append(Handicap.READ_ROLE)
+            factor *= _HANDICAP_FACTOR
+    if own.mean_keys is not None and other.mean_keys is not None and own.mean_keys > max(other.mean_keys, 1.0):
+        handicaps.append(Handicap.MORE_KEYS)
+        factor *= own.mean_keys / max(other.mean_keys, 1.0)
+    return factor, tuple(handicaps)
+
+
+def _cold_or_busy(own: _Runs, other: _Runs) -> list[Handicap]:
+    handicaps = []
+    if own.is_cold:
+        handicaps.append(Handicap.NEW_NODES)
+    if was_busier(own.conditions, other.conditions) or any(run.flaw in MACHINE_FLAWS for run in own.conditions):
+        handicaps.append(Handicap.BUSY_MACHINE)
+    return handicaps
+
+
+def _with_failure_band(row: MetricComparison, old: _Runs, new: _Runs, *, are_repeats: bool) -> MetricComparison:
+    """Decide the share of failed requests. Only repeats whose ranges are apart can show that it fell."""
+    old_handicaps = tuple(_cold_or_busy(old, new))
+    new_handicaps = tuple(_cold_or_busy(new, old))
+    before = row.old or 0.0
+    after = row.new or 0.0
+    has_ranges = are_repeats and have_ranges(row.metric, row.old_values, row.new_values)
+    is_of_repeats = has_ranges and are_apart(row.old_values, row.new_values)
+    base = FAILURE_BAND
+    faster = inf
+    if is_of_repeats:
+        drift = max(_FAILURE_BAND_OF_REPEATS, (DRIFT_FACTOR - 1) * min(before, after))
+        base = min(base, drift)
+        faster = _FAILURE_BAND_WITH_HANDICAP if old_handicaps else drift
+    slower = _FAILURE_BAND_WITH_HANDICAP if new_handicaps else base
+    row = replace(row, band=NoiseBand(base, slower, faster, new_handicaps, old_handicaps, is_of_repeats))
+    is_broken = before < 1 and bool(new.conditions) and all(run.is_broken for run in new.conditions)
+    if is_broken or _failures_exceed(new, before + slower):
+        return replace(row, verdict=ComparisonVerdict.WORSE)
+    return replace(row, verdict=ComparisonVerdict.BETTER) if _failures_exceed(old, after + faster) else row
+
+
+def _failures_exceed(side: _Runs, share: float) -> bool:
+    runs = side.conditions
+    if sum(run.counted_failures for run in runs) < _MIN_FAILURES:
+        return False
+    return round(median(run.counted_failures / max(run.requests, 1) for run in runs) - share, 9) >= 0
+
+
+def have_ranges(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> bool:
+    """Two runs a side make a range of means; other metrics scatter more."""
+    return min(len(old), len(new)) >= (2 if metric.method is SignificanceTest.WELCH else 3)
+
+
+def are_apart(old: Sequence[float], new: Sequence[float]) -> bool:
+    return max(old) < min(new) or max(new) < min(old)

@@ -1,0 +1,107 @@
+"""Which side of a comparison ran on cold nodes: Confman's by the load that they had served, others by their age."""
+
+import pytest
+from msgspec import structs
+
+from confman_tui.presentation.commands.paired_runs import compare_all
+from confman_tui.presentation.tables.comparison_notes import brief_notes
+from confman_tui.results.comparison.documents import comparisons_document
+from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
+from confman_tui.results.manifest import ClusterInfo
+from tests.support.compared_runs import keep, manifest, result_of_seed
+from tests.support.result_samples import NODES, START
+
+
+def run_on_nodes(started_s, nodes_started_s, system="Confman", nodes=NODES, **changes):
+    nodes_started = None if nodes_started_s is None else START + nodes_started_s
+    cluster = ClusterInfo(nodes=nodes, system=system, nodes_started=nodes_started)
+    return manifest(f"run-{started_s}", started=START + started_s, cluster=cluster, **changes)
+
+
+def after_load(served_s, nodes_started_s):
+    """Return a run on Confman nodes that stood idle for long, and the saved run that has loaded them."""
+    load = run_on_nodes(nodes_started_s + 500, nodes_started_s, duration_s=served_s)
+    return run_on_nodes(nodes_started_s + 900, nodes_started_s), load
+
+
+@pytest.mark.parametrize(
+    ("old_s", "new_s", "side"),
+    [(0, 0, None), (0, 2, "old"), (29, 60, "old"), (30, 60, None), (59, 300, "old"), (60, 300, None), (90, 0, "new")],
+)
+def test_confman_is_cold_under_a_minute_of_load_and_half_of_the_other_sides(old_s, new_s, side):
+    old, old_load = after_load(old_s, 0)
+    new, new_load = after_load(new_s, 1000)
+    assert side_on_new_nodes([old], [new], [old_load, new_load]) == side
+
+
+@pytest.mark.parametrize(
+    ("earlier", "served_s"),
+    [
+        pytest.param(run_on_nodes(10, 0, warmup_s=5.0), 20, id="with its warm-up"),
+        pytest.param(run_on_nodes(10, 0.9), 15, id="another session's start time"),
+        pytest.param(run_on_nodes(10, 0.9, nodes=("http://other:1",)), 0, id="another cluster"),
+        pytest.param(run_on_nodes(-500, -600), 0, id="before a restart"),
+        pytest.param(run_on_nodes(200, 0), 0, id="a later run"),
+        pytest.param(run_on_nodes(10, 0, kind="series"), 0, id="a series, whose steps count"),
+        pytest.param(run_on_nodes(10, 0, kind="watch"), 0, id="a watch"),
+        pytest.param(run_on_nodes(10, 0, complete=False), 0, id="aborted"),
+        pytest.param(run_on_nodes(10, 0, warmup_s=60.0, ended=START + 13), 3, id="stopped in its warm-up"),
+    ],
+)
+def test_which_saved_runs_have_loaded_the_nodes(earlier, served_s):
+    copy = structs.replace(earlier, id="a copy of that run")
+    text = new_nodes_text([run_on_nodes(100, 0)], [run_on_nodes(900, None)], [earlier, copy])
+    assert f"the old side began on cold nodes, after {served_s} s of load" in text
+
+
+def test_sides_that_take_turns_on_the_same_nodes_are_alike():
+    runs = [run_on_nodes(20 * turn, -5) for turn in range(8)]
+    assert side_on_new_nodes(runs[::2], runs[1::2]) is None
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "side"),
+    [
+        pytest.param((0, -500), (300, 290), "new", id="restarted in between"),
+        pytest.param((0, -10), (300, -10), "old", id="the first suite after a start"),
+        pytest.param((0, -10), (30, -10), None, id="both within the first minute of the same nodes"),
+        pytest.param((0, None), (300, 290), "new", id="one age is unknown"),
+        pytest.param((0, -10), (300, 290), None, id="both are new"),
+        pytest.param((0, -500), (300, 200), None, id="neither is new"),
+        pytest.param((0, None), (300, None), None, id="no age is known"),
+    ],
+)
+def test_other_systems_are_cold_by_their_age(old, new, side):
+    sides = [run_on_nodes(*old, "etcd")], [run_on_nodes(*new, "etcd")]
+    assert side_on_new_nodes(*sides) == side
+    text = new_nodes_text(*sides)
+    assert (f"the {side} side began on new nodes, 10 s after their start" in text) == (side is not None)
+    assert text.startswith("only") == (side is not None and old[1] is not None)
+
+
+@pytest.mark.parametrize(("new_age_s", "side"), [(20, None), (90, "old")])
+@pytest.mark.parametrize("into_suite_s", [0, 45, 80])
+def test_all_runs_of_two_suites_agree_on_the_age(into_suite_s, new_age_s, side):
+    old = run_on_nodes(into_suite_s, -8, "etcd", suite_started=START)
+    new = run_on_nodes(300 + into_suite_s, 300 - new_age_s, "etcd", suite_started=START + 300)
+    assert side_on_new_nodes([old], [new]) == side
+
+
+@pytest.mark.parametrize("system", ["Confman", "etcd"])
+def test_a_minute_of_warm_up_makes_nodes_warm(system):
+    old = run_on_nodes(0, -500, system, warmup_s=300.0)
+    assert side_on_new_nodes([old], [run_on_nodes(400, 390, system, warmup_s=60.0)]) is None
+
+
+@pytest.mark.parametrize(("earlier_s", "verdict"), [(0.0, "too few runs to say"), (60.0, "better")])
+def test_runs_that_are_not_compared_warm_the_nodes_too(tmp_path, earlier_s, verdict):
+    cluster = ClusterInfo(nodes=NODES, nodes_started=START - 900)
+    keep(tmp_path, "earlier", scenario="read-1u", started=START - 100, duration_s=earlier_s, cluster=cluster)
+    old = keep(tmp_path, "first", result_of_seed(1, slower=4), started=START, cluster=cluster)
+    new = keep(tmp_path, "second", result_of_seed(2), started=START + 20, cluster=cluster)
+    comparisons, _ = compare_all([old], [new])
+    document = comparisons_document(comparisons)
+    assert document["verdict"] == verdict
+    is_cold = verdict != "better"
+    assert ("old side: began on cold nodes, which can be slower" in brief_notes(comparisons)) == is_cold
+    assert ("began on cold nodes" in document["comparisons"][0]["notes"][0]) == is_cold
