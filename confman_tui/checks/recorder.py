@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from math import inf
 from threading import RLock
 from typing import TYPE_CHECKING
 
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
+from confman_tui.cluster.downtime.slots import Ack
 from confman_tui.cluster.downtime.write_stream import WriteActivity, WriteStream, take_all
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -30,6 +31,11 @@ _MAX_SLOW_WRITES = 10_000
 MAX_DEFERRED_OPERATIONS = 50_000
 """How many operations may wait to be packed into the log. They take 14 MB, and are packed after the run, so
 that packing takes no time from a short run's load."""
+
+
+def _acks_of(writes: Iterable[Operation]) -> list[Ack]:
+    served = (write for write in writes if write.outcome in _SERVED)
+    return [(write.end, write.start, write.due or write.start, write.node) for write in served]
 
 
 class HistoryRecorder:
@@ -123,24 +129,25 @@ class HistoryRecorder:
             for operation in operations
             if operation.outcome is acknowledged
             and operation.kind in usual
+            and operation.namespace != PROBE_NAMESPACE
             and operation.end - operation.start <= slow_s
         ]
-        writes = logged = operations
+        writes = operations
+        logged = operations
+        probe_acks: list[Ack] = []
         if len(acks) < len(operations):  # a healthy run needs only the pass above
             writes = [operation for operation in operations if operation.kind in WRITES]
             logged = [
                 operation for operation in operations if operation.kind is not Kind.PROBE and not self._omits(operation)
             ]
-            acks = [
-                (write.end, write.start, write.due or write.start, write.node)
-                for write in writes
-                if write.outcome in _SERVED
-            ]
+            acks = _acks_of(write for write in writes if write.namespace != PROBE_NAMESPACE)
+            probe_acks = _acks_of(write for write in writes if write.namespace == PROBE_NAMESPACE)
             self._note_failed_and_slow(writes)
         self.on_writes(writes)
         self.stream.record_acknowledgements(acks)
-        if acks and self._times is not None:
-            self._times.set_acknowledged(*acks[-1][:2])
+        self.stream.record_acknowledgements(probe_acks, by_probe=True)
+        if (latest := max(acks[-1:] + probe_acks[-1:], default=None)) and self._times is not None:
+            self._times.set_acknowledged(*latest[:2])
         self._unpacked += logged
         self._pack_all_but(MAX_DEFERRED_OPERATIONS)
 
@@ -159,7 +166,7 @@ class HistoryRecorder:
             if write.outcome is WriteOutcome.NOT_SENT or write.rejected:
                 self.stream.withdraw_start(write.start)
             elif write.outcome not in _SERVED:
-                self.stream.failed(write.end, write.start, write.node)
+                self.stream.failed(write.end, write.start, write.node, by_probe=write.namespace == PROBE_NAMESPACE)
                 self.downtime_explainer.record_failed_write(write)
             if write.end - write.start > STALL_THRESHOLD_S and write.namespace != PROBE_NAMESPACE:
                 self.slow_writes.append((write.start, write.end, write.node))

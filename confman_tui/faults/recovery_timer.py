@@ -248,7 +248,7 @@ class RecoveryTimer:
         if (election := timing.election) is not None:
             lost_s = max(0.0, election.origin + (election.lost_s or 0.0) - found.at)
             found = replace(found, election_s=lost_s, new_leader=election.new_leader)
-        return replace(found, writes_failed=self._writes.evidence.failures_between(found.at, until), over=True)
+        return replace(found, writes_failed=self._writes.failures_of_load_between(found.at, until), over=True)
 
     def _dip(self, timing: _RecoveryMeasurement, until: float) -> tuple[bool, ThroughputDip | None]:
         """Return (whether throughput is comparable with that before the recovery, the throughput dip or None)."""
@@ -258,7 +258,7 @@ class RecoveryTimer:
         if known_from is None or self._load_since > at:
             return False, None
         rate = rate_before(history, at, known_from)
-        if rate is None or until - at < measuring_span_s(rate):
+        if rate is None or min(until, history.known_until) - at < measuring_span_s(rate):
             return False, None
         return True, dip_between(history, at, until, rate, min(BASELINE_S, at - known_from))
 

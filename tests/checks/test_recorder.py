@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from confman_tui.checks import recorder
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.core.silence import STALL_THRESHOLD_S
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
@@ -87,3 +88,16 @@ def test_the_probe_learns_of_writes_that_follow_each_other_closely():
     for n in range(2000):
         book.started(100 + n / 1000)
     assert times.last_started_at == pytest.approx(102, abs=0.01)
+
+
+@pytest.mark.parametrize("probe_kind", [Kind.PUT, Kind.PROBE])
+def test_the_probes_writes_show_that_writing_works_but_are_not_the_loads(probe_kind):
+    book = recorder.HistoryRecorder()
+    for outcome in (WriteOutcome.ACKNOWLEDGED, WriteOutcome.REFUSED):
+        book.ended(Operation(Kind.PUT, "bench-a", "key-1", 1, 1.0, 1.1, "http://a", outcome))
+        book.ended(Operation(probe_kind, PROBE_NAMESPACE, "key-2", 2, 1.2, 1.3, "http://a", outcome))
+        book.settle()
+    book.drain(2.0)
+    stream = book.stream
+    assert (stream.history.count_between(0, 2), stream.failures_of_load_between(0, 2)) == (1, 1)
+    assert (stream.history_with_probe.count_between(0, 2), stream.last_ack) == (2, 1.3)

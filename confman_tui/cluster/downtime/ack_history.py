@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Iterable
-from math import floor
+from collections.abc import Iterable, Mapping
+from math import floor, inf
 
 BINS_PER_SECOND = 10
-_HISTORY_S = 180.0
+HISTORY_S = 180.0
 
 
 def count_by_bin(times: Iterable[float], bins_per_second: int) -> dict[int, int]:
@@ -29,12 +29,20 @@ class AckHistory:
 
     def __init__(self) -> None:
         self._counts: Counter[int] = Counter()
+        self.known_until = inf
+        """How far a locustfile's writes have been reported, which happens once a second. Other writes come at once."""
 
     def add(self, times: Iterable[float]) -> None:
-        self._counts.update(count_by_bin(times, BINS_PER_SECOND))
+        if counts := count_by_bin(times, BINS_PER_SECOND):
+            self._counts.update(counts)
+            self.known_until = inf
+
+    def add_of_locustfile(self, counts_by_bin: Mapping[int, int], until: float) -> None:
+        self._counts.update(counts_by_bin)
+        self.known_until = until
 
     def forget_old(self, now: float) -> None:
-        oldest = floor((now - _HISTORY_S) * BINS_PER_SECOND)
+        oldest = floor((now - HISTORY_S) * BINS_PER_SECOND)
         while self._counts and (index := next(iter(self._counts))) < oldest:
             del self._counts[index]
 
@@ -46,7 +54,8 @@ class AckHistory:
         return sum(counts[index] for index in range(first, last))
 
     def counts_per_bin(self, since: float, until: float) -> tuple[tuple[float, int], ...]:
-        """Return (bin start time, acknowledgements) for each bin of the period."""
+        """Return (bin start time, acknowledgements) for each bin of the period, as far as it is known."""
+        until = min(until, self.known_until)
         counts = self._counts
         return tuple(
             (index / BINS_PER_SECOND, counts[index])

@@ -12,9 +12,9 @@ from math import inf
 from operator import itemgetter
 from typing import TypeVar
 
-from confman_tui.cluster.downtime.ack_history import AckHistory, count_by_bin
+from confman_tui.cluster.downtime.ack_history import HISTORY_S, AckHistory, count_by_bin
 from confman_tui.cluster.downtime.gaps import Gap, find_gaps, longest_gap
-from confman_tui.cluster.downtime.slots import Ack
+from confman_tui.cluster.downtime.slots import Ack, AttemptSummary, Slots
 from confman_tui.cluster.downtime.write_record import WriteRecord
 from confman_tui.cluster.downtime.write_window import WriteWindow
 
@@ -78,12 +78,17 @@ class WriteStream:
         self.evidence = self.record.evidence
         """The polls and failed writes that show when a node could not accept writes."""
         self.history = AckHistory()
+        """The load's writes, which are its throughput. The probe's are not: it writes more as the load writes less."""
+        self.history_with_probe = AckHistory()
+        """The writes that show downtime: those of the probe and of the load, unless that is a locustfile."""
+        self._failures_of_load = Slots[AttemptSummary]()
         self._start_callback = on_start
         self._start_callback_due = 0.0
         self._start_queue: list[float] = []
         self._report_start = self._start_queue.append
         self._ack_queue: list[Ack] = []
-        self._failure_queue: list[tuple[float, float, str]] = []
+        self._probe_ack_queue: list[Ack] = []
+        self._failure_queue: list[tuple[float, float, str, bool]] = []
         self._withdrawn_queue: list[float] = []
         self._last_withdrawn_start = 0.0
         self._drained_at = -inf
@@ -100,16 +105,17 @@ class WriteStream:
         self.last_started = at
         self._report_start(at)
 
-    def record_acknowledgements(self, acks: Sequence[Ack]) -> None:
+    def record_acknowledgements(self, acks: Sequence[Ack], *, by_probe: bool = False) -> None:
         """Report acknowledged writes, oldest first. Downtime counts from when a write was sent, and the client's wait
         from when it was scheduled, which is earlier with an open loop's backlog."""
         if acks:
-            self.last_ack = acks[-1][0]
-            self._ack_queue.extend(acks)
+            self.last_ack = max(acks[-1][0], self.last_ack or -inf)
+            queue = self._probe_ack_queue if by_probe else self._ack_queue
+            queue.extend(acks)
 
-    def failed(self, at: float, started: float, node: str) -> None:
+    def failed(self, at: float, started: float, node: str, *, by_probe: bool = False) -> None:
         """Report a write to ``node`` that has ended without an acknowledgement."""
-        self._failure_queue.append((started, at, node))
+        self._failure_queue.append((started, at, node, by_probe))
 
     def withdraw_start(self, started_at: float) -> None:
         """Retract the start of a write that was not sent, or was invalid, throttled or denied."""
@@ -121,7 +127,9 @@ class WriteStream:
     def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
         """Record the reports, and return what is new. Call several times a second. With ``everything``, look at all
         recorded gaps again, and wait for no further report."""
-        acks = sorted(take_all(self._ack_queue))
+        acks = take_all(self._ack_queue)
+        self.history.add(map(itemgetter(0), acks))
+        acks = sorted(acks + take_all(self._probe_ack_queue))
         withdrawn = take_all(self._withdrawn_queue)
         self._record_reports(acks, withdrawn, now)
         was_open = self._open_window
@@ -158,14 +166,18 @@ class WriteStream:
         self.record.record_starts(take_all(self._start_queue))
         self.record.record_acks(acks)
         self.record.record_ends(withdrawn)
-        for failure in failures:
-            self.record.record_failure(*failure)
-        self.history.add(map(itemgetter(0), acks))
+        for started, at, node, by_probe in failures:
+            self.record.record_failure(started, at, node)
+            if not by_probe:
+                self._failures_of_load.add(AttemptSummary.of_write(started, at))
+        self.history_with_probe.add(map(itemgetter(0), acks))
         latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
         self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
         if now - self._forgot_at >= _FORGET_EVERY_S:
             self.record.forget_old(min(now, self._drained_at + _FORGET_EVERY_S))
             self.history.forget_old(now)
+            self.history_with_probe.forget_old(now)
+            self._failures_of_load.forget_before(now - HISTORY_S)
             self._forgot_at = now
 
     def _update_downtimes(self, now: float, since: float) -> None:
@@ -225,6 +237,10 @@ class WriteStream:
         """Return the longest ended gap (20 ms or more) that overlaps the period, whether or not it is downtime."""
         return longest_gap(self.record, since, until, self._drained_at)
 
+    def failures_of_load_between(self, since: float, until: float) -> int:
+        """Count the load's failed writes that were sent in this recent period, to within a slot."""
+        return sum(slot.writes for slot in self._failures_of_load.between(since, until))
+
     def only_refused_since(self, since: float) -> bool:
         """Return whether writes were withdrawn since this time, and none was acknowledged or failed otherwise."""
         failed = self.evidence.failures_between(since, inf)
@@ -232,7 +248,7 @@ class WriteStream:
 
     def last_ack_before(self, at: float) -> float | None:
         """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if not drained."""
-        reported = [ack[0] for ack in self._ack_queue.copy() if ack[0] <= at]
+        reported = [ack[0] for ack in self._ack_queue + self._probe_ack_queue if ack[0] <= at]
         reported += [slot.first_at for slot in self.record.acks.between(at, at)]
         if (earlier := next(self.record.acks.back_from(at), None)) is not None:
             reported.append(earlier.last_at)

@@ -92,7 +92,7 @@ def why_not_steady(log: FaultLog, writes: WriteStream, plan: DrillPlan, now: flo
         return f"{names(view.leader)} has led for less than {plan.steady_s:g} s"
     seconds = max(1, round(plan.steady_s))
     end = now - WRITES_LAG_S
-    rates = [writes.history.count_between(end - back - 1, end - back) for back in range(seconds)]
+    rates = [writes.history_with_probe.count_between(end - back - 1, end - back) for back in range(seconds)]
     mean = sum(rates) / seconds
     if mean < MIN_WRITES_PER_S:
         return f"too few writes: {mean:.1f} acknowledged per second, at least {MIN_WRITES_PER_S:g} are needed"

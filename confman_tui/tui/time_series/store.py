@@ -55,10 +55,12 @@ class Moment:
     term: int | None
     states: dict[str, NodeState]
     acks_per_s: float
-    """Acknowledged writes in the second around the moment."""
+    """Acknowledged writes in the second around the moment: the load's if it has reported any, else all."""
     outage: Outage | None
     faults: tuple[Fault, ...]
     """The faults within half a second of the moment."""
+    are_probe_writes: bool = False
+    """Whether ``acks_per_s`` is known to be only the probe's."""
 
 
 @dataclass(slots=True)
@@ -256,12 +258,17 @@ class History:
         roles = self.timeline.roles
         # Between two polls, the last one still applies.
         known = roles.known_until is not None and at <= roles.known_until + 1.0
+        bucket = next(iter(self.samples(at, at + 1e-3)), None)
+        acks_per_s = sum(self.acks_per_cell(at - 0.5, width=0.5, cells=2))
+        if bucket is not None and bucket.writes_ok:
+            acks_per_s = bucket.writes_ok / max(bucket.seconds, 1e-3)
         return Moment(
             at=at,
             leader=roles.leader.at(at) if known else None,
             term=roles.term.at(at) if known else None,
             states={node: role[0] for node in self.nodes if known and (role := roles.nodes.get(node, Track()).at(at))},
-            acks_per_s=sum(self.acks_per_cell(at - 0.5, width=0.5, cells=2)),
+            acks_per_s=acks_per_s,
             outage=next((outage for outage in self.timeline.outages(at, at + 1e-3, now) if outage.start <= at), None),
             faults=self.timeline.faults_between(at - 0.5, at + 0.5),
+            are_probe_writes=not self.scenarios(at - 0.5, at + 0.5) if bucket is None else not bucket.writes_ok,
         )

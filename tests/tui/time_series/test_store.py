@@ -187,6 +187,7 @@ def test_a_moment_has_its_metrics():
     before = history.moment_at(fault.at - 3, T0 + 40)
     assert (before.leader, before.term) == (NODES[0], 6)
     assert before.acks_per_s > 50
+    assert (before.are_probe_writes, history.moment_at(T0 - 5, T0 + 40).are_probe_writes) == (False, True)
     beyond = history.moment_at(T0 + 50, T0 + 40)
     assert (beyond.leader, beyond.states) == (None, {})
 

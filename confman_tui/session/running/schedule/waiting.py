@@ -167,7 +167,7 @@ class Waiting:
         return view.term != before.term
 
     def _acknowledged_writes(self, now: float) -> int:
-        history = self._writes.history
+        history = self._writes.history_with_probe
         if now - self._counted_until > 2 * _ACKS_ARE_FINAL_AFTER_S:
             self._final_acks += history.count_between(self._counted_until, now - _ACKS_ARE_FINAL_AFTER_S)
             self._counted_until = now - _ACKS_ARE_FINAL_AFTER_S

@@ -230,7 +230,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             if cause := outage_cause(moment.outage, self._names):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
-            parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
+            unit = "probe writes/s" if moment.are_probe_writes else "writes/s"
+            parts.append((f"{moment.acks_per_s:.0f} {unit}", "good"))
         if gap is not None and gap is not GapReason.DOWNTIME:
             parts.append((gap.value, "warn" if gap is GapReason.STALL else "dim"))
         parts += [(text, "") for text in self._other_nodes_texts(moment)]
