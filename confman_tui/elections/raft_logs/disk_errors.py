@@ -11,8 +11,10 @@ from confman_tui.core.text.log_lines import is_exception
 from confman_tui.elections.events import DISK_FULL, ElectionEventKind
 from confman_tui.elections.raft_logs.parser import LogParser, ParsedEvent
 
+_QUOTE = r"""(?:\\{0,7}["'])?"""
+"""Each error that quotes another one escapes its quotes again."""
 _SYSTEM_ERROR = re.compile(
-    r'(?i)(?:: "?|err(?:or)?"?[:=]"| \(|\d\] )'
+    rf"(?i)(?:: |err(?:or)?{_QUOTE}[:=]| \(|\d\] |Error\(\d+, ){_QUOTE}"
     r"(?:(?P<full>no space left on device|dis[ck] quota exceeded)"
     r"|input/output error|read-only file system|file too large)"
 )
