@@ -34,6 +34,7 @@ from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.snapshots import RunSnapshots
 from confman_tui.settings.options.run_parameters import UsedParameters
+from confman_tui.settings.repeat_needs import RepeatNeed
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, shown_run_name
 
 Measure = str
@@ -319,6 +320,10 @@ class ScenarioResult(UsedParameters):
     """The part of ``note`` that no finding has, such as that the run was stopped to spare the cluster's quota."""
     reproduce: tuple[str, ...] = ()
     """The arguments of the command that repeats the run; empty in early versions."""
+    reproduce_needs: tuple[RepeatNeed, ...] = field(default=(), kw_only=True)
+    """What must be added to that command."""
+    open_election: Election | None = field(default=None, kw_only=True)
+    """A loss of the leader after which the run saw no other, unless an outage tells of it."""
     node_data: str = ""
     """The folder in which the nodes' data was kept after a failure; empty if it was not."""
     parts: tuple[ScenarioResult, ...] = ()

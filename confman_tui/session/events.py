@@ -13,7 +13,6 @@ import msgspec
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.node_logs import LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.elections.election import Election
 from confman_tui.elections.events import LoggedEvent, NewMessage, UnusualLine
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
@@ -24,6 +23,7 @@ from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterRestarted as ClusterRestarted
 from confman_tui.results.timeline.cluster_events import DowntimeDiagnosed as DowntimeDiagnosed
+from confman_tui.results.timeline.cluster_events import ElectionAdvanced as ElectionAdvanced
 from confman_tui.results.timeline.cluster_events import ElectionEventsAdded as ElectionEventsAdded
 from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
 from confman_tui.results.timeline.cluster_events import EvidenceRecorded as EvidenceRecorded
@@ -251,13 +251,6 @@ class ScenarioEnded:
     result: ScenarioResult
     trial: bool = False
     """Whether the run is a trial of a capacity search, where failed thresholds are expected."""
-
-
-@dataclass(frozen=True, slots=True)
-class ElectionAdvanced:
-    """An election in progress has reached its next stage."""
-
-    election: Election
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from confman_tui.settings.faults.kinds import ROLLING_RESTART
 from confman_tui.settings.local_cluster.demo_timing import default_heartbeat_ms
 from confman_tui.settings.local_cluster.trial_settings import implied_flags
 from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
+from confman_tui.settings.repeat_needs import lacks_allow_faults
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import PROGRAM, Setting
 from confman_tui.settings.setting_secrets import shown_assignment, shown_setting
@@ -67,7 +68,8 @@ def _without_series(settings: Settings) -> Settings:
 def _not_for_cluster(settings: Settings) -> Iterator[str]:
     if not settings.demo:
         yield from (setting.name for setting in SETTINGS if setting.group == _LOCAL_CLUSTER_GROUP)
-        if not (settings.allow_faults or FaultInjectionMethods.from_settings(settings).injects_by_command):
+        uses_signals = settings.allow_faults or lacks_allow_faults(settings)
+        if not (uses_signals or FaultInjectionMethods.from_settings(settings).injects_by_command):
             yield "restart-cmd"
         if settings.logs == "off":
             yield "log-cmd"
@@ -174,7 +176,9 @@ def _is_default(setting: Setting, text: str, settings: Settings) -> bool:
 
 
 def _default_of(setting: Setting, settings: Settings) -> str | None:
-    """Return the default, which for the nodes that this program starts depends on their kind."""
+    """Return the default, which depends on the command, and on the kind of the nodes that this program starts."""
+    if (of_command := settings.traits.defaults.get(setting.name)) is not None:
+        return of_command.text
     is_etcd = settings.system == ETCD.facts.name
     if setting.name == "demo-heartbeat":
         return str(default_heartbeat_ms(settings.demo_election_timeout_ms[0], on_etcd=is_etcd))

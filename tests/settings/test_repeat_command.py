@@ -6,10 +6,12 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.core.errors import UsageError
+from confman_tui.session.running.fault_plan import check_faults
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_needs import needs_of_command
 from tests.support.launches import write_program
 
 
@@ -120,3 +122,67 @@ def test_secrets_are_left_out():
     launched = settings_of("--headless --launch store.toml --launch-env DB_PASSWORD=abc")
     assert not any(text in line_of(own) for text in ("k3y-0f-0urs", "s3cr3t-0pt", "pw-in-cmd", "pa55-0f-me"))
     assert "DB_PASSWORD=(hidden)" in repeat_command(launched)
+
+
+_OWN = "--nodes http://127.0.0.1:1,http://127.0.0.1:2,http://127.0.0.1:3 --scenario write-1u"
+_ADDED = {"allow_faults": ["--allow-faults"], "restart_cmd": ["--restart-cmd", "run {port}"], "yes": ["--yes"]}
+
+
+def needs_of(settings):
+    return " ".join(needs_of_command(settings, repeat_command(settings)))
+
+
+@pytest.mark.parametrize(
+    ("flags", "faults_by_key", "needs"),
+    [
+        ("", "kill leader @1s for 2s", "allow_faults restart_cmd"),
+        ("", "kill leader @1s", "allow_faults"),
+        ("", "pause follower @1s for 2s", "allow_faults"),
+        ("--restart-cmd 'run {port}'", "kill leader @1s for 2s", "allow_faults"),
+        ("--allow-faults", "stop leader @1s for 2s", "restart_cmd"),
+        ("--allow-faults --restart-cmd 'run {port}'", "kill leader @1s for 2s", ""),
+        ("--kill-cmd 'kill {port}'", "kill leader @1s for 2s", "restart_cmd yes"),
+        ("--kill-cmd 'kill {port}' --yes", "kill leader @1s", ""),
+        ("--kill-cmd 'kill {port}'", None, ""),
+    ],
+)
+def test_faults_by_key_on_the_users_nodes_are_accepted_with_what_is_said_to_add(flags, faults_by_key, needs):
+    dashboard = replace(settings_of(f"{_OWN} {flags}"), faults=faults_by_key)
+    assert needs_of(dashboard) == needs
+    added = [word for need in needs.split() for word in _ADDED[need]]
+    again = settings_of([*repeat_command(dashboard)[1:], *added])
+    check_faults(again)
+    assert (again.faults, needs_of(again)) == (faults_by_key, "")
+
+
+@pytest.mark.parametrize("command", ["bench", "drill", "sweep", "capacity"])
+@pytest.mark.parametrize(
+    "flags",
+    [
+        "--demo --faults 'kill leader @1s for 1s' --no-quorum-guard --rounds 2 --max-rate 50 --entries 10,20 --step 2",
+        "--launch store.toml --workload mix.toml --fault pause --repeat 2 --workers 2 --threshold p99<1s",
+        f"{_OWN} --allow-faults --restart-cmd 'run {{port}}' --fault rolling-restart --log-cmd 'log {{port}}'",
+    ],
+)
+def test_each_kind_of_run_in_the_dashboard_has_a_command_that_is_accepted_and_the_same(flags, command):
+    dashboard = settings_of(flags)
+    words = repeat_command(replace(dashboard, command=command, scenario_names=dashboard.scenario_names[-1:]))
+    again = settings_of(words[1:])
+    check_faults(again)
+    assert (again.command, repeat_command(again), needs_of(again)) == (command, words, "")
+
+
+@pytest.mark.parametrize(
+    ("words", "environ", "needs"),
+    [
+        ("--headless --demo -f shop.py -- --tags read", {}, "locust_arguments"),
+        ("drill --demo -f shop.py -- Shopper", {}, "locust_arguments"),
+        ("--headless --demo --scenario write-1u", {"CONFMAN_BENCH_LOCUST_ARGS": "--tags read"}, ""),
+        ("drill --kill-cmd 'kill {port}'", {}, "yes"),
+        (f"--headless {_OWN} --api-key k3y-0f-0urs", {}, "api_key"),
+        (f"--headless {_OWN} --user me", {"CONFMAN_BENCH_PASSWORD": "pa55-0f-me"}, "password"),
+        ("--headless --launch store.toml --launch-env DB_PASSWORD=abc", {}, "hidden_values"),
+    ],
+)
+def test_what_a_command_leaves_out_is_known(words, environ, needs):
+    assert needs_of(settings_of(words, environ)) == needs

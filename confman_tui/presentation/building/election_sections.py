@@ -19,7 +19,12 @@ from confman_tui.presentation.tables.drill_table import brief_rounds_table, roun
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
 from confman_tui.results.model import DrillRound
 from confman_tui.results.timeline.frequent_elections import frequent_elections
-from confman_tui.results.timeline.incident_text import election_cause_text, election_outcome_text, election_text
+from confman_tui.results.timeline.incident_text import (
+    election_cause_text,
+    election_outcome_text,
+    election_text,
+    open_election_text,
+)
 from confman_tui.results.timeline.incidents import election_cost_s
 
 MAX_PICTURES = 100
@@ -83,7 +88,7 @@ def election_gallery(elections: Sequence[Election], names: NodeNames) -> Electio
 
 def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> Section:
     """Return a line for each (label, election), for a page that has no timeline."""
-    rows = [(label, election_text(election, names)) for label, election in labelled]
+    rows = [(label, _text_of(election, names)) for label, election in labelled]
     table = replace(Table.of_pairs("What happened", *rows), ranks=_ranks([election for _, election in labelled]))
     return Section(table, table.first(_BRIEF_EXPLANATIONS), min_rows=1)
 
@@ -114,6 +119,10 @@ def rounds_section(rounds: Sequence[DrillRound], names: NodeNames, *, explained:
     brief = brief_rounds_table(rounds, names)
     section = Section.main(rounds_table(rounds, names), replace(brief, notes=[*brief.notes, *notes]), may_be_cut=True)
     return replace(section, spare_notes=len(spare))
+
+
+def _text_of(election: Election, names: NodeNames) -> str:
+    return open_election_text(election, names) if election.new_leader is None else election_text(election, names)
 
 
 def _rounds_text(numbers: Sequence[int], total: int) -> str:

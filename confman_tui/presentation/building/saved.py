@@ -35,7 +35,12 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.suites import SUITE
 from confman_tui.results.timeline.incident_text import Incident, IncidentKind, fault_text
-from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents
+from confman_tui.results.timeline.incidents import (
+    cluster_incidents,
+    incidents_of,
+    membership_incidents,
+    open_election_incident,
+)
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
 from confman_tui.storage.runs.run_data import RunData
@@ -168,4 +173,6 @@ def _recorded_incidents(data: RunData, outages: Sequence[Outage]) -> list[Incide
     found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, names)) for fault in timeline.faults]
     found += membership_incidents(timeline.watched.member_changes)
     found += cluster_incidents(timeline.elections, outages, timeline.recoveries, names, timeline.faults)
+    if timeline.open_election is not None:
+        found.append(open_election_incident(timeline.open_election, names))
     return sorted(found, key=lambda incident: incident.at)

@@ -242,6 +242,7 @@ def _recorded_incidents_document(run: StoredRun) -> dict[str, Any]:
     diagnosed = (opened.early_elections.with_diagnosis(outage, timeline.elections) for outage in outages)
     return {
         "elections": [election_document(election, names=names) for election in timeline.elections],
+        "open_election": timeline.open_election and election_document(timeline.open_election, names),
         "outages": [outage_document(outage, names) for outage in diagnosed],
         **({"problems": list(opened.problems)} if opened.problems else {}),
     }

@@ -9,6 +9,7 @@ import msgspec
 
 from confman_tui.core.errors import Bottleneck, ExitReason
 from confman_tui.history.finding import Finding
+from confman_tui.settings.repeat_needs import RepeatNeed
 
 FORMAT_VERSION = 1
 """To be raised when a field changes its meaning; added fields don't count."""
@@ -94,6 +95,7 @@ class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
     """If a node crashed, the name of the subfolder of the experiment's folder that has the nodes' logs."""
     reproduce: tuple[str, ...] = ()
     """If the sample failed, the arguments of the command that repeats its run."""
+    reproduce_needs: tuple[RepeatNeed, ...] = ()
     findings: tuple[Finding, ...] = ()
     """Those of its ``reasons`` that have an example."""
 

@@ -8,6 +8,7 @@ import msgspec
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.finding import Finding
+from confman_tui.settings.repeat_needs import RepeatNeed
 
 FORMAT_VERSION = 1
 """To be raised when a field changes its meaning; added fields don't count."""
@@ -70,6 +71,7 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     run_id: str = ""
     command: tuple[str, ...] = ()
     """The arguments of the ordinary run that it was, with the program's name."""
+    command_needs: tuple[RepeatNeed, ...] = ()
     acknowledged_writes: int = 0
     other_writes: int = 0
     """The seeded keys and probe writes that were read back besides the load's writes."""

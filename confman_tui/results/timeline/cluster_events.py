@@ -41,6 +41,13 @@ class FaultCaused(msgspec.Struct, frozen=True):
 
 
 @dataclass(frozen=True, slots=True)
+class ElectionAdvanced:
+    """An election in progress has reached its next stage, or more is known of it."""
+
+    election: Election
+
+
+@dataclass(frozen=True, slots=True)
 class ElectionMeasured:
     """An election was measured. Emitted again when throughput regains 90 % of its earlier rate, or more is known."""
 
@@ -103,6 +110,7 @@ ClusterEvent = (
     | TimeNotObserved
     | ClusterRestarted
     | FaultCaused
+    | ElectionAdvanced
     | ElectionMeasured
     | ElectionEventsAdded
     | DowntimeDiagnosed

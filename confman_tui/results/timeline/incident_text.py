@@ -106,6 +106,16 @@ def election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     return with_advice(text.rstrip(), election_advice_text(election))
 
 
+def open_election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
+    """Return what is known of a leader's loss after which no other was seen."""
+    outcome = "no new leader was seen"
+    diagnosis = election.shown_diagnosis
+    if diagnosis is None or election.fault is not None or election.is_restart:
+        return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
+    text = f"{outcome}. {diagnosis_text(diagnosis, name_of)}. {unusual_lines_text(diagnosis, name_of)}"
+    return with_advice(text.rstrip(), election_advice_text(election))
+
+
 def election_outcome_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if election.is_restart and election.new_leader is not None:
         term = "" if election.term_after is None else f" term {election.term_after}"

@@ -24,6 +24,7 @@ from confman_tui.results.timeline.incident_text import (
     election_text,
     fault_text,
     generator_bound_text,
+    open_election_text,
     outage_text,
     rate_change_text,
     recovery_text,
@@ -77,6 +78,8 @@ def _incidents_of_run(run: ScenarioResult, name_of: NodeNames) -> Iterator[Incid
         yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
     injected = [Fault(fault.kind, fault.node, zero + fault.offset_s) for fault in run.faults if not fault.not_done]
     yield from cluster_incidents(run.elections, run.outages, run.returns, name_of, injected)
+    if run.open_election is not None:
+        yield open_election_incident(run.open_election, name_of)
     yield from membership_incidents(run.membership_changes)
     for interval in run.unobserved:
         yield Incident(interval.start, IncidentKind.OTHER, unobserved_text(interval, name_of))
@@ -171,6 +174,11 @@ def election_cost_s(election: Election) -> float:
     if election.new_leader is None:
         return inf
     return max(election.without_writes_s or 0.0, times_of(election).serving_s or 0.0)
+
+
+def open_election_incident(election: Election, name_of: NodeNames) -> Incident:
+    at = election.origin + (election.lost_s or 0.0)
+    return Incident(at, IncidentKind.ELECTION, open_election_text(election, name_of), inf, election.fault)
 
 
 def _election_incidents(election: Election, name_of: NodeNames) -> Iterator[Incident]:

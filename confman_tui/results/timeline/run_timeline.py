@@ -28,6 +28,7 @@ from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
 from confman_tui.results.timeline.cluster_events import (
     ClusterRestarted,
     DowntimeDiagnosed,
+    ElectionAdvanced,
     ElectionEventsAdded,
     ElectionMeasured,
     FaultCaused,
@@ -87,6 +88,7 @@ class RunTimeline:
         self._abandoned: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
         """Downtime that was still open when write attempts ceased, cut off at that moment."""
         self._downtime_diagnoses: deque[DowntimeDiagnosed] = deque(maxlen=MAX_RECORDS)
+        self._last_advanced: Election | None = None
 
     def copy(self) -> RunTimeline:
         clone = copy(self)
@@ -100,6 +102,8 @@ class RunTimeline:
         match event:
             case FaultCaused(fault):
                 self.faults.append(fault)
+            case ElectionAdvanced(election):
+                self._last_advanced = election
             case ElectionMeasured(election):
                 self._add_election(election)
             case ElectionEventsAdded(election):
@@ -135,6 +139,16 @@ class RunTimeline:
         self.watched.add(election)
         others = [known for known in self.elections if known.origin != election.origin]
         self.elections = sorted([*others, election], key=lambda known: known.origin)[-MAX_RECORDS:]
+
+    @property
+    def open_election(self) -> Election | None:
+        """The election that has no winner yet, if the cluster is without a leader."""
+        election = self._last_advanced
+        view = self.watched.view
+        if election is None or view is None or view.leader is not None:
+            return None
+        has_ended = any(known.origin >= election.origin for known in self.elections)
+        return None if has_ended or election.new_leader is not None else election
 
     def _add_recovery(self, recovery: NodeRecovery) -> None:
         others = [known for known in self.recoveries if (known.node, known.at) != (recovery.node, recovery.at)]

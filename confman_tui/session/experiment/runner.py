@@ -173,6 +173,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         measurements = taker.measurements(is_valid=is_valid)
         if not (measurements or reasons):
             return
+        failed_run = taker.run_to_repeat if any(reason.code for reason in reasons) else None
         sample = ExperimentSample(
             pair=self._pair,
             side=self._side,
@@ -182,7 +183,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
             finished=taker.finished and is_valid,
             crash_log=name if taker.crashes else "",
             findings=taker.findings_with_example(reasons),
-            reproduce=taker.repeat_arguments if any(reason.code for reason in reasons) else (),
+            reproduce=() if failed_run is None else failed_run.reproduce,
+            reproduce_needs=() if failed_run is None else failed_run.reproduce_needs,
         )
         known = {mention.variable for mention in experiment.log_mentions if mention.side == self._side}
         mentions = [

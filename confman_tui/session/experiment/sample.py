@@ -79,11 +79,11 @@ class SampleTaker(FreshRun):
         return len(runs) == len(self._experiment.loads) and all(one and one.get("rps") != 0 for _, _, one in runs)
 
     @property
-    def repeat_arguments(self) -> tuple[str, ...]:
-        """The command that repeats the first run that failed or, if only the sample did, its last run."""
+    def run_to_repeat(self) -> ScenarioResult | None:
+        """The first run that failed or, if only the sample did, its last run."""
         runs = self.session.result.runs
         failed = [run for run in runs if verdict_of(run).exit_code]
-        return next((run.reproduce for run in (*failed, *reversed(runs))), ())
+        return next(iter((*failed, *reversed(runs))), None)
 
     def findings_with_example(self, reasons: Sequence[ExitReason]) -> tuple[Finding, ...]:
         words = {reason.word for reason in reasons}

@@ -27,6 +27,7 @@ from confman_tui.session.hunt.trial import concluded_trial
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_needs import needs_of_command
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 from confman_tui.wording.of_runs import busy_machine_warning
 
@@ -179,7 +180,14 @@ class HuntRunner(StoppableRunner[HuntResult]):
         if ended.has_crashed_at_start:
             setup = without_any_fault(setup)
             settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
-        ended = replace(ended, setup=setup, seconds=self._clock() - trial.started, command=repeat_command(settings))
+        command = repeat_command(settings)
+        ended = replace(
+            ended,
+            setup=setup,
+            seconds=self._clock() - trial.started,
+            command=command,
+            command_needs=needs_of_command(settings, command),
+        )
         is_news = ended.on_busy_machine and not any(earlier.on_busy_machine for earlier in self._hunt.trials)
         warning = busy_machine_warning(fresh.machine) if is_news else ""
         self._change(trials=(*self._hunt.trials, ended))

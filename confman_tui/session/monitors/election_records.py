@@ -90,11 +90,12 @@ class ElectionRecords:
         that are final. ``is_concluding`` means that a result is drawn now, so that nothing can wait."""
         self._revision = self.sources.revision
         self.sources.silent_logs.note_time(now, is_concluding=is_concluding)
-        open_elections = [known for known in finished[-_MAX_REFRESHED:] if now < _refreshed_until(known)]
+        open_elections = [recent for recent in finished[-_MAX_REFRESHED:] if now < _refreshed_until(recent)]
         updates: list[Update] = [*self._election_updates(open_elections, now)]
         if unfinished is not None:
             election = self.sources.with_events(unfinished, now)
-            if self._in_progress is None or election.events != self._in_progress.events:
+            known = self._in_progress
+            if known is None or election.events != known.events or is_concluding:
                 updates.append(ElectionAdvanced(election))
             self._in_progress = election
             open_elections.append(election)

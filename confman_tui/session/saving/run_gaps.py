@@ -26,12 +26,20 @@ def with_what_gaps_can_hide(
     missed = terms.missed_elections(gaps, [election.origin for election in result.elections if not election.stalled])
     if missed is not None and unfinished is not None and unfinished.origin < outcome.stopped_at:
         missed += 1
+    result = replace(result, open_election=_open_election_of(result, timeline))
     # Only a lost leader shows downtime in a built-in load that does not write.
     if missed == 0 and not (outcome.writes_ok or outcome.writes_failed or outcome.named):
         return result
     in_window = timeline.unobserved(outcome.started, outcome.stopped_at)
     unobserved_s = tuple(_unobserved_writes_s(timeline, in_window, result.outages))
     return replace(result, missed_elections=missed, unobserved_writes_s=unobserved_s)
+
+
+def _open_election_of(result: ScenarioResult, timeline: RunTimeline) -> Election | None:
+    election = timeline.open_election
+    if election is None or election.origin >= result.outcome.stopped_at:
+        return None
+    return None if any(outage.lasting for outage in result.outages) else election
 
 
 def _unobserved_writes_s(

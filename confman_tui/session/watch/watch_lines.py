@@ -67,6 +67,7 @@ def summary_json_line(session: WatchSession) -> dict[str, Any]:
         "ended",
         began=iso(watched.started_at or now),
         elections={str(cause): count for cause, count in watched.election_counts.items()},
+        open_election=session.open_election and election_document(session.open_election),
         without_leader_s=rounded(watched.total_leaderless_s(now), 3),
         longest_without_leader_s=rounded(max(watched.longest_leaderless_s, watched.current_leaderless_s(now)), 3),
         unobserved_s=rounded(watched.unobserved_s(now), 3),

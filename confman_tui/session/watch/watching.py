@@ -13,6 +13,7 @@ from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.errors import EXIT_NO_CLUSTER, ClusterError, Reason, UsageError
 from confman_tui.core.event_loop import start_task
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
@@ -148,6 +149,10 @@ class WatchSession(Session):
             word = Reason(Problem.UNREACHABLE)
         return Finding.of_reason(EXIT_NO_CLUSTER, word, f"{what}: {monitor.describe_cluster_state()}{hint}")
 
+    @property
+    def open_election(self) -> Election | None:
+        return self._timeline.open_election
+
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""
         use = self.cluster.monitor.monitoring_overhead()
@@ -159,7 +164,8 @@ class WatchSession(Session):
         self.cluster.incidents.update_election_events()
 
     def page(self, verdict: Verdict) -> ResultPage:
-        page = watch_page(self.watched, verdict, self.clock(), self.cluster.incidents.elections)
+        elections = [*self.cluster.incidents.elections, *filter(None, [self.open_election])]
+        page = watch_page(self.watched, verdict, self.clock(), elections)
         return replace(page, footer=(f"{self.requests_sent():,} requests sent",))
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:

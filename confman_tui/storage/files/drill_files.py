@@ -89,6 +89,7 @@ def drill_document(
         "verdict": drill_sentence(drill),
         "stopped": drill.stopped,
         "reproduce": [] if drill.load is None else list(drill.load.reproduce),
+        "reproduce_needs": [] if drill.load is None else list(map(str, drill.load.reproduce_needs)),
         "node_data": "" if drill.load is None else drill.load.node_data,
         "spread": distributions(drill.rounds),
         "verification": verification_document(

@@ -77,6 +77,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **copied_fields(result, "files", "tier", "workload", "protocol", "fsync", *USED_PARAMETERS),
         **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
         **copied_fields(result, "strict", "strict_reads", "remarks", "node_names", "caveat", "reproduce", "node_data"),
+        "reproduce_needs": list(map(str, result.reproduce_needs)),
         "troubles": to_json([saved_reason_of(finding) for finding in troubles_of(result)]),
         "longest_failure_s": rounded(result.longest_failure_s),
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
@@ -122,6 +123,7 @@ def saved_scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **scenario_document(result),
         "poll_timeout_s": result.watch and result.watch.pace.poll_timeout_s,
         "elections": [saved_election_document(election, names) for election in result.elections],
+        "open_election": result.open_election and saved_election_document(result.open_election, names),
         **to_json(copied_fields(outcome, *_OUTCOME_FIELDS_ONLY_IN_FILES)),
         "is_trial": result.is_trial,
         "histograms": histograms,
@@ -133,6 +135,7 @@ def saved_scenario_document(result: ScenarioResult) -> dict[str, Any]:
 
 def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the client stall, and the faults, elections, recoveries and changes of membership."""
+    names = NodeNames(result.node_names)
     return {
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
@@ -140,7 +143,8 @@ def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
         **copied_fields(result, "missed_elections", "unobserved_writes_s", "write_pauses_s"),
         "lower_bounds": list(lower_bounds_in(result)),
         "faults": to_json(result.faults),
-        "elections": [election_document(election, names=NodeNames(result.node_names)) for election in result.elections],
+        "elections": [election_document(election, names) for election in result.elections],
+        "open_election": result.open_election and election_document(result.open_election, names),
         "election_causes": to_json(cause_counts(result.elections)),
         "returns": [recovery_document(returned) for returned in result.returns],
         "membership_changes": [_with_iso_time(fact, "at") for fact in result.membership_changes],
@@ -428,6 +432,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "scenario": "" if scenario == document["name"] else scenario,
         "outcome": _outcome_fields(document),
         "elections": [election_fields(election, power_cuts_at) for election in document["elections"]],
+        "open_election": _convert_if_present(document, "open_election", election_fields),
         "outages": [
             {**_with_parsed_time(outage, "start"), "fault": fault_fields(outage.get("fault"))}
             for outage in document.get("outages", ())

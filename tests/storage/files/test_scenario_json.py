@@ -44,6 +44,7 @@ _KEYS = {
         "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
         " unobserved node_names longest_failure_s node_times parts caveat error_causes reproduce node_data left_out_s"
+        " reproduce_needs open_election"
         " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
         " stall_unfinished missed_elections unobserved_writes_s write_pauses_s lower_bounds"
         " reads_failed writes_failed is_trial recorded_findings named_histograms file_error task_errors shape_users"

@@ -252,7 +252,12 @@ def _watch() -> Samples:
     watched.health.add(health)
     verdict = verdict_from_reasons([full(ExitReason)])
     session = SimpleNamespace(
-        watched=watched, clock=lambda: START, requests_sent=int, conclude=int, verdict_of_command=verdict
+        watched=watched,
+        clock=lambda: START,
+        requests_sent=int,
+        conclude=int,
+        verdict_of_command=verdict,
+        open_election=full(events.ElectionMeasured).election,
     )
     news = (
         events.PhaseChanged(events.Phase.FINDING, START, NODES[0], (NODES[0],)),

@@ -1,0 +1,119 @@
+"""The command that repeats a run, with the faults that keys have caused in it, and what must be added to it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from confman_tui.cluster.injected_fault import BY_USER
+from confman_tui.core.errors import UsageError
+from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.results.model import ScenarioResult
+from confman_tui.session.running.fault_plan import faults_of_run
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.session import Session
+from confman_tui.settings import Settings
+from confman_tui.settings.command_table import BENCH, DRILL, SWEEP
+from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, FaultStep, format_schedule, waits_for_events
+from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_needs import RepeatNeed, needs_of_command, with_permissions_for
+from confman_tui.settings.scenarios import DRILL_NAME
+
+_MIN_FAULT_S = 0.1
+"""Also the precision with which the faults from keys are written into a schedule."""
+
+
+def with_repeat_command(session: Session, run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
+    settings = _settings_that_repeat(session, run)
+    faults_by_key = [cycle for cycle in run.faults.cycles if cycle.fault.by == BY_USER]
+    with_key_faults = _with_key_faults(settings, run, faults_by_key, len(session.cluster.monitor.nodes))
+    settings = with_key_faults or settings
+    command = repeat_command(settings)
+
+    needs = list(needs_of_command(settings, command))
+    if session.cluster.demo is not None and session.cluster.demo.issued_api_key:
+        needs = [need for need in needs if need is not RepeatNeed.API_KEY]  # the new nodes will issue one too
+    if session.confirmed_bytes and not settings.yes and RepeatNeed.YES not in needs:
+        needs.append(RepeatNeed.YES)
+    if faults_by_key and with_key_faults is None:
+        needs.append(RepeatNeed.FAULTS_BY_KEY)
+    if result.user_changes:
+        needs.append(RepeatNeed.USERS_BY_KEY)
+    return replace(result, reproduce=command, reproduce_needs=tuple(needs))
+
+
+def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
+    """Return the settings of a command that has only this run, or its drill, sweep or capacity search."""
+    plan = run.plan
+    # the request timeout in effect follows from the others
+    settings = replace(run.settings, request_timeout_s=session.settings.request_timeout_s)
+    if plan.scenario == DRILL_NAME:
+        return replace(settings, command=DRILL)
+    if session.saver.is_in_sweep:
+        return replace(settings, command=SWEEP)
+    if run.search is not None:
+        return replace(
+            run.search, tier=settings.tier, demo=settings.demo, user_steps=(), rate_steps=(), payload_steps=()
+        )
+    settings = replace(
+        settings,
+        command=BENCH,
+        scenario_names=(plan.scenario,),
+        faults=settings.faults if run.faults.schedule else None,
+        thresholds=tuple(map(str, run.thresholds)),
+    )
+    if not (settings.user_steps or settings.rate_steps or settings.payload_steps):
+        return settings
+    return replace(
+        settings,
+        users=plan.users,
+        rate=plan.rate,
+        duration_s=plan.duration_s,
+        warmup_s=plan.warmup_s,
+        payload_bytes=plan.payload_bytes if settings.payload_given else settings.payload_bytes,
+        user_steps=(),
+        rate_steps=(),
+        payload_steps=(),
+    )
+
+
+def _with_key_faults(settings: Settings, run: ScenarioRun, cycles: list[FaultCycle], nodes: int) -> Settings | None:
+    """Add the faults from keys to ``--faults``. Return None if there are none, or the command would not take them."""
+    if settings.command != BENCH or run.outcome is None or run.plan.duration_s is None:
+        return None
+    if waits_for_events(run.faults.schedule):  # times can't be placed among events
+        return None
+    ends_s = run.plan.warmup_s + run.plan.duration_s
+    began = run.outcome.first_request_at(run.plan.warmup_s)
+    typed = tuple(dict.fromkeys(_steps_of(cycles, began, ends_s)))
+    if not typed:
+        return None
+    schedule = (*run.faults.schedule, *typed)
+    settings = replace(settings, faults=format_schedule(schedule))
+    try:
+        faults_of_run(with_permissions_for(schedule, settings), node_count=nodes, demo=settings.demo, ends_s=ends_s)
+    except UsageError:
+        return None
+    return settings
+
+
+def _steps_of(cycles: list[FaultCycle], began: float, ends_s: float) -> Iterator[FaultStep]:
+    last_power_cut_at = None
+    for cycle in cycles:
+        fault = cycle.fault
+        at_s = max(0.0, round(fault.at - began, 1))
+        if at_s + 2 * _MIN_FAULT_S > ends_s or fault.at == last_power_cut_at:
+            continue
+        last_power_cut_at = fault.at if fault.power_cut else None
+        target = ALL if fault.power_cut else LEADER if cycle.was_leader else FOLLOWER
+        length_s = _length_of(cycle, ends_s - at_s - _MIN_FAULT_S)
+        yield FaultStep(str(fault.kind), target, at_s, length_s, fault.amount, FOLLOWER if fault.peer else "")
+
+
+def _length_of(cycle: FaultCycle, left_s: float) -> float | None:
+    """Return a fault's ``for``. A schedule may not take the quorum for good, and must end within its run."""
+    if cycle.undo is not None:
+        left_s = min(left_s, cycle.undo.at - cycle.fault.at)
+    elif not cycle.may_lose_quorum:
+        return None
+    return max(_MIN_FAULT_S, round(left_s, 1))

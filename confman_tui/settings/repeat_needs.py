@@ -1,0 +1,91 @@
+"""What must be added to the command that repeats a run: secrets, and what the user did in the dashboard."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from enum import StrEnum
+
+from confman_tui.core.secret import HIDDEN
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.schedule import FaultStep, Schedule, parse
+from confman_tui.settings.options import BY_NAME, Settings
+
+
+class RepeatNeed(StrEnum):
+    """The values are saved."""
+
+    ALLOW_FAULTS = "allow_faults"
+    RESTART_CMD = "restart_cmd"
+    YES = "yes"
+    LOCUST_ARGUMENTS = "locust_arguments"
+    API_KEY = "api_key"
+    PASSWORD = "password"
+    HIDDEN_VALUES = "hidden_values"
+    FAULTS_BY_KEY = "faults_by_key"
+    """Keys have caused faults that the command's schedule can't express."""
+    USERS_BY_KEY = "users_by_key"
+    """Keys have changed the number of users during the run."""
+
+
+def needs_of_command(settings: Settings, command: Sequence[str]) -> tuple[RepeatNeed, ...]:
+    """Return what the `repeat_command` of these settings lacks."""
+    return (*_missing_permissions(settings), *_missing_secrets(settings, command))
+
+
+def with_permissions_for(steps: Schedule, settings: Settings) -> Settings:
+    """Return the settings as they are once the user has added what these faults need."""
+    methods = FaultInjectionMethods.from_settings(settings)
+    if _lacks_signals(steps, methods):
+        settings = replace(settings, allow_faults=True)
+    if _lacks_restart(steps, methods):
+        settings = replace(settings, restart_cmd="a command")
+    return settings
+
+
+def lacks_allow_faults(settings: Settings) -> bool:
+    return _lacks_signals(_steps_of(settings), FaultInjectionMethods.from_settings(settings))
+
+
+def _missing_permissions(settings: Settings) -> Iterator[RepeatNeed]:
+    methods = FaultInjectionMethods.from_settings(settings)
+    steps = _steps_of(settings)
+    if _lacks_signals(steps, methods):
+        yield RepeatNeed.ALLOW_FAULTS
+    if _lacks_restart(steps, methods):
+        yield RepeatNeed.RESTART_CMD
+    has_faults = bool(steps) or settings.traits.runs_fault_rounds
+    if has_faults and methods.injects_by_command and not settings.yes:
+        yield RepeatNeed.YES
+
+
+def _steps_of(settings: Settings) -> Schedule:
+    """Return the steps of ``--faults``. Random ones are only drawn from what the settings allow, and need nothing."""
+    if settings.faults is None or not settings.takes("faults"):
+        return ()
+    faults = parse(settings.faults)
+    return faults if isinstance(faults, tuple) else ()
+
+
+def _lacks_signals(steps: Sequence[FaultStep], methods: FaultInjectionMethods) -> bool:
+    return any(
+        step.kind is not None and step.kind.traits.signal and methods.why_unsupported(step.kind) for step in steps
+    )
+
+
+def _lacks_restart(steps: Sequence[FaultStep], methods: FaultInjectionMethods) -> bool:
+    restarts = any(step.kind is not None and step.kind.ends_process and step.has_end for step in steps)
+    return restarts and bool(methods.why_unsupported(FaultKind.RESTART))
+
+
+def _missing_secrets(settings: Settings, command: Sequence[str]) -> Iterator[RepeatNeed]:
+    if settings.locust_arguments and "--locustfile" in command:
+        yield RepeatNeed.LOCUST_ARGUMENTS
+    is_builtin_demo = settings.demo and settings.launch_spec is None
+    if settings.api_key != BY_NAME["api-key"].default and not is_builtin_demo:
+        yield RepeatNeed.API_KEY
+    if "--user" in command:
+        yield RepeatNeed.PASSWORD
+    if any(HIDDEN in word for word in command):
+        yield RepeatNeed.HIDDEN_VALUES
