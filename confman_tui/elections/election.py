@@ -3,12 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
-from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent, ElectionEventKind, StepDownReason
+from confman_tui.elections.events import (
+    NO_CONTEXT,
+    ElectionContext,
+    ElectionEvent,
+    ElectionEventKind,
+    EventSource,
+    StepDownReason,
+)
 
 
 class ElectionCause(StrEnum):
@@ -98,6 +105,9 @@ class Election:
     """What people are told of the cause. No verdict depends on it. None until the election has its record."""
     has_others_stall: bool = False
     """Whether the stall in ``client_stall_s`` only overlaps this election, and began before or after it."""
+    was_deposed: bool = False
+    """Whether the old leader is known to have stopped leading: it stepped down, was killed, or a node won. Without
+    terms, only this tells its return from a stall."""
 
     @property
     def is_restart(self) -> bool:
@@ -145,14 +155,26 @@ class Election:
     @property
     def stalled(self) -> bool:
         """Whether the old leader was lost for a while but continues in its term."""
-        if self.term_after is None:  # a client agent reports no term
-            return self.new_leader is not None and self.new_leader == self.old_leader
+        if self.term_after is None:  # Vault and Consul's client agents report no term
+            return self.new_leader is not None and self.new_leader == self.old_leader and not self.was_deposed
         return self.new_leader is not None and self.term_after == self.term_before
 
     @property
     def leader_stayed(self) -> bool:
         """Whether people can be told so. Where terms began anew, a `stalled` election has the same term by chance."""
         return self.stalled and self.new_leader == self.old_leader and not self.is_restart
+
+
+def as_shown_by_logs(election: Election) -> Election:
+    """Return a stall without terms as an election, if a node has logged a step-down or a win that the polls missed."""
+    if not election.stalled or election.term_after is not None:
+        return election
+    logged = {event.kind for event in election.events if event.source is EventSource.LOG}
+    if logged.isdisjoint({ElectionEventKind.STEP_DOWN, ElectionEventKind.WIN}):
+        return election
+    if election.fault is not None:
+        return replace(election, was_deposed=True, cause=ElectionCause.INJECTED)
+    return replace(election, was_deposed=True, cause=ElectionCause.UNKNOWN, evidence="only the logs show the election")
 
 
 def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] | None:

@@ -18,7 +18,7 @@ from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import UNREACHABLE_STATES, ClusterView
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.elections.diagnosis.first_signs import diagnose
-from confman_tui.elections.election import Election
+from confman_tui.elections.election import Election, as_shown_by_logs
 from confman_tui.elections.events import (
     ElectionContext,
     ElectionEvent,
@@ -219,7 +219,7 @@ class ElectionSources:
             events_left_out=sum(count for at, count in self._dropped if 0 <= at - election.origin <= end_s),
         )
         limited = with_event_limit(replace(election, events=tuple(events), context=context))
-        election = replace(limited, events=in_causal_order(limited.events, election.old_leader))
+        election = as_shown_by_logs(replace(limited, events=in_causal_order(limited.events, election.old_leader)))
         return self.with_diagnosis(election, self.evidence_of(election, now)) if diagnosed else election
 
     def _logged_timeout_ms(self, winner: str | None) -> tuple[int, int] | None:

@@ -245,6 +245,8 @@ class ElectionMeter:
         self._on_leadership_claim(step, fact.term)
         opened.serving, opened.serving_seen_at = step, fact.seen or fact.at
         opened.new_leader, opened.term_after = fact.node, fact.term
+        if fact.node != opened.old_leader:
+            opened.was_deposed = True
         self._note_agreement()
 
     def _note_agreement(self) -> None:

@@ -67,6 +67,8 @@ class OpenElection:
     old_leader_rejoined_at: float | None = None
     """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
     old_leader_stepped_down: bool = False
+    was_deposed: bool = False
+    """Whether a poll has shown the old leader in another role, or another node as the leader."""
     old_leader_left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
     may_have_resigned: bool = False
@@ -91,6 +93,8 @@ class OpenElection:
 
     def record_poll(self, poll: Poll, log: ResponseLog) -> None:
         self._first_failure.record_poll(poll, log, self.membership)
+        if poll.node == self.old_leader and self.serving is None and _reports_other_role(poll):
+            self.was_deposed = True
         if poll.node == self.old_leader and self.old_leader_rejoined_at is None:
             if poll.kind is not PollKind.ANSWER:
                 self.old_leader_left = self.old_leader_left or (
@@ -111,6 +115,11 @@ class OpenElection:
     def campaign(self) -> ElectionStep | None:
         """The step that first showed a successor: `term` or, on a system without terms, `claim`."""
         return self.term or (self.claim if self.term_before is None else None)
+
+    @property
+    def _has_ended_old_leader(self) -> bool:
+        """Whether our own fault has. A refused connection alone does not show it: only the port may be closed."""
+        return self.fault is not None and self.fault.node == self.old_leader and self.fault.kind.ends_process
 
     def on_old_leader_removed(self, at: float) -> None:
         self.old_leader_left = self.old_leader_left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
@@ -150,6 +159,7 @@ class OpenElection:
             uncertainty_s=max(step.uncertainty for step in steps if step is not None),
             write_uncertainty_s=0.0,
             detected_s=max(0.0, self.lost_seen_at - self.origin),
+            was_deposed=self.was_deposed or self._has_ended_old_leader,
         )
         until = (serving or self.lost).at
         if self.has_write_since_serving(writes):
@@ -214,6 +224,10 @@ class OpenElection:
             self.may_have_resigned,
             self.membership.unidentified_non_voters,
         )
+
+
+def _reports_other_role(poll: Poll) -> bool:
+    return poll.kind is PollKind.ANSWER and poll.role != "leader" and not (poll.proxy or poll.lacks_status)
 
 
 def _reads_between(intervals: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:

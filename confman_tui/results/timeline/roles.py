@@ -91,6 +91,13 @@ class LeadershipStart:
     term: int | None
 
 
+def has_stepped_down(view: ClusterView, leader: str) -> bool:
+    """Return whether a leader without a term reports another role, so that it can return only by an election."""
+    other_roles = (NodeState.FOLLOWER, NodeState.FOLLOWER_OF_DEAD, NodeState.FORMER_LEADER, NodeState.NOT_READY)
+    own = (node for node in view.nodes if node.node == leader and node.is_evidence)
+    return view.term is None and any(node.state in other_roles for node in own)
+
+
 class Roles:
     """The history of Raft roles, built from polled cluster states and from observed changes, which have exact times."""
 
@@ -108,6 +115,7 @@ class Roles:
         self._changes: deque[LeadershipStart] = deque(maxlen=MAX_RECORDS)
         self._last_leader_and_term: tuple[str, int | None] | None = None
         self._leader_reported_with_old_term = False
+        self._has_leader_stepped_down = False
         self._were_all_down = False
         """Whether all nodes were down since a leader was last seen, so that terms may have begun anew."""
 
@@ -133,7 +141,7 @@ class Roles:
     def _record_leader_change(self, change: LeadershipStart) -> None:
         """Record a new leader. After a transfer, etcd briefly reports it with the old term; that is one change."""
         before, now = self._last_leader_and_term, (change.node, change.term)
-        if before == now:
+        if before == now and not self._has_leader_stepped_down:
             return
         if before is not None:
             if self._leader_reported_with_old_term and before[0] == change.node:
@@ -160,6 +168,8 @@ class Roles:
             self.leader.set(min(since or view.at, view.at), view.leader)
         if view.term is not None and self.term.latest_value != view.term:
             self._set_term(view.at, view.term)
+        if self._last_leader_and_term is not None and has_stepped_down(view, self._last_leader_and_term[0]):
+            self._has_leader_stepped_down = True
         # A saved run begins long after its first leader was seen to serve.
         is_first = self._last_leader_and_term is None or self._were_all_down
         if view.leader is not None and (is_first or self._keeps_term_of_other_leader(view)):
@@ -184,6 +194,7 @@ class Roles:
         elif term is not None and (latest is None or term >= latest[0] or self._were_all_down):
             self.term_leaders.set(at, (term, node))
         self._last_leader_and_term = (node, term)
+        self._has_leader_stepped_down = False
         self._were_all_down = False
         self._leader_reported_with_old_term = False
 

@@ -14,6 +14,7 @@ from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, NodeState
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.results.timeline.roles import has_stepped_down
 
 MAX_MEMBER_CHANGES = 1000
 MAX_RESTARTS = 1000
@@ -66,6 +67,7 @@ class WatchSummary:
         self._is_leaderless = False
         """Whether a member has said since then that it has no leader."""
         self._last_leader_and_term: tuple[str, int | None] | None = None
+        self._has_leader_stepped_down = False
         self.causes: dict[float, ElectionCause] = {}
         """The cause of each election, keyed by its start time, so that an election measured twice counts once."""
         self._cause_labels: dict[float, str] = {}
@@ -111,7 +113,10 @@ class WatchSummary:
         ]
 
     def relabel(self, election: Election) -> None:
-        """Take the label of a known election's cause, which late evidence can change."""
+        """Take the label of a known election's cause, which late evidence can change. A late log line can also show
+        that a stall was an election."""
+        if election.was_deposed and not election.stalled and election.origin >= (self.started_at or 0.0):
+            self.causes.setdefault(election.origin, election.cause or ElectionCause.UNKNOWN)
         if election.origin in self.causes:
             self._cause_labels[election.origin] = election.cause_label
 
@@ -125,7 +130,8 @@ class WatchSummary:
         self.node_ever_responded = self.node_ever_responded or bool(view.responding)
         if view.leader is not None:
             self._is_leaderless |= self._last_leader_and_term not in (None, (view.leader, view.term))
-            is_elected = self._last_leader_and_term != (view.leader, view.term)
+            is_elected = self._last_leader_and_term != (view.leader, view.term) or self._has_leader_stepped_down
+            self._has_leader_stepped_down = False
             self._end_leaderless_period(view.leader_since or view.at, by_election=is_elected)
             self.leader_ever_seen, self._last_leader_and_term = True, (view.leader, view.term)
         elif self._is_leaderless and view.unconfigured_leader is not None:
@@ -136,6 +142,8 @@ class WatchSummary:
                 led = self.view.leader if self.view is not None else None
                 lost = (node.since for node in view.nodes if node.node == led and node.state is not NodeState.LEADER)
                 self._leaderless_since = next(lost, None) or view.at
+            if self._last_leader_and_term is not None and has_stepped_down(view, self._last_leader_and_term[0]):
+                self._has_leader_stepped_down = True
             # A leader without an endpoint is confirmed by the next poll.
             is_starting = not self.leader_ever_seen and _reports_leader_without_endpoint(view)
             self._is_leaderless |= view.member_lacks_leader and not is_starting

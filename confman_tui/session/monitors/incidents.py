@@ -16,7 +16,7 @@ from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved, own_stalls_among
 from confman_tui.core.clock import Clock
 from confman_tui.core.periods import covered_s
-from confman_tui.elections.election import Election
+from confman_tui.elections.election import Election, as_shown_by_logs
 from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S
 from confman_tui.elections.record.limits import with_event_limit
 from confman_tui.elections.record.sources import ElectionSources
@@ -275,7 +275,7 @@ class IncidentTracker(ChangeListener):
             if stalled_writes_added:
                 measured = with_current_downtime(measured, self._monitor.recorder.stream)
             election = self._stalled_write_counter.with_stalled_writes(measured)
-            election = self._records.of_finished(election, self.elections)
+            election = as_shown_by_logs(self._records.of_finished(election, self.elections))
             if (warning := graceful_kill(election)) and all(
                 known.origin != election.origin for known in self.elections
             ):

@@ -65,6 +65,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
         "diagnosis": diagnosis_document(election.diagnosis, names, election_advice_text(election)),
         "restart_away_s": rounded(election.restart_away_s),
         "has_others_stall": election.has_others_stall,
+        "was_deposed": election.was_deposed,
         "events": to_json(election.events),
         "context": to_json(election.context),
     }

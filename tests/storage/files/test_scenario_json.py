@@ -57,7 +57,7 @@ _KEYS = {
         "claim_s serving_s agree_s first_write_s without_writes_s uncertainty_s write_uncertainty_s "
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users "
-        "explanation diagnosis restart_away_s has_others_stall events context injected_fault"
+        "explanation diagnosis restart_away_s has_others_stall was_deposed events context injected_fault"
     ),
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (

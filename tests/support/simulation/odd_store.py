@@ -17,6 +17,7 @@ class SimulatedStore(OddStore):
         super().__init__()
         self.delay_s = lambda call: 0.0
         """Returns how long a request waits before it is served."""
+        self.status_delay_s = lambda node: 0.0
         self.is_reachable = True
         """Otherwise each request ends its connection, as behind a tunnel that has dropped."""
         self._connections = []
@@ -57,7 +58,7 @@ class SimulatedStore(OddStore):
                 call = json.loads(await reader.readexactly(int(headers.get("content-length", 0))) or "{}")
                 if not self.is_reachable:
                     break
-                await asyncio.sleep(self.delay_s(call))
+                await asyncio.sleep(self.delay_s(call) + (self.status_delay_s(node) if path == "/status" else 0.0))
                 status, result = self.respond(node, path, headers.get("authorization"), call)
                 if status < 300:
                     status = 503 if "error" in (result or ()) else 200
