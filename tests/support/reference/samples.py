@@ -195,6 +195,7 @@ def _saved_runs(folder: Path) -> Samples:
     write_json(folder / "ab" / "hunt.json", hunt_document(HuntResult(full(Hunt, format_version=1, trials=(trial,)))))
     yield "runs show", json.loads(run_details_json(StoredRun(full(Manifest, kind="hunt"), folder / "ab")))
     yield "runs show", {"elections": [election_document(full(Election))]}
+    yield "runs show", {"open_election": election_document(full(Election))}
     yield "runs show", {"outages": [outage_document(full(Outage), NO_NAMES)]}
     damaged = folder / "runs" / "damaged"
     damaged.mkdir(parents=True)
