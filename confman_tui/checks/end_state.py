@@ -21,6 +21,7 @@ from confman_tui.history.statement import NodeCondition, Quote, SavedStatement, 
 
 CHECK = "end state"
 NODES_CHECK = "nodes"
+NOT_SERVING = Reason("node not serving")
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
 _TOLD_EVEN_IF_LASTING = (Problem.LINK_DOWN, Problem.NO_COMMITS)
 _TOLD_ONCE_ENDED = (Problem.MEMBER_STALLED, Problem.NOT_SERVING)
@@ -30,6 +31,11 @@ _TOLD_ONCE_ENDED = (Problem.MEMBER_STALLED, Problem.NOT_SERVING)
 class NodeDown(NodeCondition, frozen=True):
     kind = "node_down"
     timed_out: bool = False
+    returns_errors: bool = False
+
+    @property
+    def word(self) -> Reason:
+        return NOT_SERVING if self.returns_errors else Reason.NODE_DOWN
 
 
 class NodeNotServing(NodeCondition, frozen=True):
@@ -46,6 +52,8 @@ class NodeOutOfService(NodeCondition, frozen=True):
     is_lasting: bool
     timed_out: bool = False
     """Whether its polls only timed out during ``down_s``."""
+    returns_errors: bool = False
+    """Whether it responded with errors for most of ``down_s``."""
 
 
 def as_of_run_end(finding: Finding) -> Finding:
@@ -71,7 +79,7 @@ def _is_down(member: MemberHealth) -> bool:
 def _problem_of(member: MemberHealth, name: str) -> Statement:
     nodes = (member.endpoint,) if member.endpoint else ()
     if _is_down(member):
-        return NodeDown(nodes=nodes, subject=name, timed_out=member.timed_out)
+        return NodeDown(nodes=nodes, subject=name, timed_out=member.timed_out, returns_errors=member.returns_errors)
     return NodeNotServing(nodes=nodes, subject=name, why=member.error or member.problem_text)
 
 
@@ -141,6 +149,7 @@ def end_state_finding(
     parts: Sequence[DowntimePart] = (),
     is_ours: bool = False,
     unresponsive: Sequence[str] = (),
+    returning_errors: Sequence[str] = (),
 ) -> Finding | None:
     """Return None if the run ended well. ``down`` has the member name, or "", of each node that is down and that the
     fault check does not report. ``open_outage_s`` is the write downtime still lasting at the load's end, for this
@@ -156,7 +165,11 @@ def end_state_finding(
             status = FindingStatus.FAILED
             code = EXIT_UNAVAILABLE
     for node, name in down.items():
-        problems.append(NodeDown(nodes=(node,), subject=name, timed_out=node in unresponsive))
+        problems.append(
+            NodeDown(
+                nodes=(node,), subject=name, timed_out=node in unresponsive, returns_errors=node in returning_errors
+            )
+        )
     problems += problems_of_members
     if not problems:
         return None

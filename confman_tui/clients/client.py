@@ -18,6 +18,7 @@ from confman_tui.clients.errors import (
     KeyReadOnlyError,
     NoLeaderError,
     RejectedError,
+    StatusFailedError,
     ThrottledError,
     UnknownSystemError,
     UnreachableError,
@@ -242,6 +243,8 @@ class ClusterClient(BaseClient):
                 raise refused(f"{self._short_name(node)} {error}") from None
             if error.foreign and response.status in PROXY_ERROR_STATUSES:
                 raise UnreachableError(f"{self._short_name(node)} {error}", PollKind.RESET) from None
+            if error.foreign and response.status >= 500:
+                raise StatusFailedError(str(error)) from None
             rejected = GenericRejectionError if error.generic else RejectedError
             raise (UnknownSystemError if error.foreign else rejected)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:

@@ -59,6 +59,10 @@ class UnknownSystemError(ClusterError):
     """The response does not come from the expected system."""
 
 
+class StatusFailedError(UnknownSystemError):
+    """A status request got a 5xx, which any server may send."""
+
+
 class OversizedError(UnknownSystemError):
     """The response exceeds the size limit for its request; the rest was not read."""
 

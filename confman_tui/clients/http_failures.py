@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import ssl
+from http import HTTPStatus
 
 import httpx
 
@@ -18,6 +19,14 @@ PROXY_ERROR_STATUSES = (502, 503, 504)
 
 class ClosedEarlyError(httpx.RemoteProtocolError):
     """The server closed the connection before its response was complete."""
+
+
+def is_proxy_error(status: int, body: bytes) -> bool:
+    """Return whether a response says that a proxy can't reach its node. Proxies explain a 503 in HTML or plain text,
+    so one that is empty or JSON is taken for the node's own."""
+    if status == HTTPStatus.SERVICE_UNAVAILABLE:
+        return body.lstrip()[:1] not in (b"", b"{")
+    return status in PROXY_ERROR_STATUSES
 
 
 def classify(error: BaseException) -> tuple[PollKind, str]:

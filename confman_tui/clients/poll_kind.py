@@ -18,6 +18,8 @@ class PollKind(StrEnum):
     """The response does not come from the expected system (Confman, etcd or any other)."""
     WRONG = "wrong"
     """The response has the system's format, but impossible values (a negative term, an unknown role)."""
+    SERVER_ERROR = "server_error"
+    """The response is a 5xx without a status, and not that of a proxy which can't reach the node."""
     UNTRUSTED = "untrusted"
     """The node's certificate is not accepted (TLS): no request and no key was sent."""
     ERROR = "error"

@@ -123,6 +123,22 @@ class NodeLogLine:
         return _MARKED_RANK if self.marked else int(self.level)
 
 
+class LoggedError(msgspec.Struct, frozen=True):
+    """The messages at ERR or worse that a node has just logged, and that differ only in their numbers."""
+
+    node: str
+    pattern: int
+    """The same for all such messages."""
+    level: LogLevel
+    text: str
+    """The first message, without its time and level."""
+    whole: str
+    """The first message with all its fields."""
+    first_at: float
+    last_at: float
+    count: int = 1
+
+
 class BoundedLog:
     """Holds lines of up to ``max_chars`` characters in all.
 

@@ -19,7 +19,13 @@ from confman_tui.core.silence import MIN_UNOBSERVED_S
 
 _SAME_MOMENT_S = 0.1
 """Paths that fail or return within this time of each other do so together."""
-_OF_ENDPOINTS = (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG, FactKind.NODE_BACK)
+_OF_ENDPOINTS = (
+    FactKind.NODE_DOWN,
+    FactKind.NOT_ANSWERING,
+    FactKind.NODE_WRONG,
+    FactKind.SERVER_ERROR,
+    FactKind.NODE_BACK,
+)
 
 
 class Observation:
@@ -149,7 +155,7 @@ class Observation:
         if (cause := view.blindness) is None:
             yield from self._end("", poll.answered)
         elif self._missed_since is not None and poll.answered - self._missed_since >= MIN_UNOBSERVED_S:
-            yield from self._begin(Unobserved(self._missed_since, None, cause))
+            yield from self._begin(Unobserved(self._missed_since, None, cause, had_errors=view.has_only_errors))
 
     def _node_changes(self, poll: Poll, view: ClusterView) -> Iterator[Unobserved]:
         for node in view.nodes:

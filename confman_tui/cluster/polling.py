@@ -21,7 +21,7 @@ import httpx
 from confman_tui.clients.addresses import is_loopback, normalise
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.clients.exchange import compression_of, transport_for
-from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify
+from confman_tui.clients.http_failures import classify, is_proxy_error
 from confman_tui.clients.login.poll_token import PollToken, Renewal
 from confman_tui.clients.login.sender import LoginSender
 from confman_tui.clients.poll_kind import TIMED_OUT
@@ -53,14 +53,16 @@ STAGGER_S = 0.004
 RECENT_STATUS_S = 30.0
 
 
-def _failed_poll(node: str, sent: float, received: float, http_status: int, error: StatusError) -> Poll:
+def _failed_poll(node: str, sent: float, received: float, http_status: int, body: bytes, error: StatusError) -> Poll:
     if isinstance(error, StatusRefusedError):
         kind = PollKind(error.refusal)
-    elif error.foreign:
-        kind = PollKind.RESET if http_status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
+    elif error.foreign and is_proxy_error(http_status, body):
+        kind = PollKind.RESET
+    elif http_status >= 500 and (error.foreign or error.generic):
+        kind = PollKind.SERVER_ERROR
     else:
-        kind = PollKind.WRONG
-    return Poll(node, sent, received, kind, detail=str(error))
+        kind = PollKind.NOT_CONFMAN if error.foreign else PollKind.WRONG
+    return Poll(node, sent, received, kind, detail=str(error), failed_with=http_status)
 
 
 def _poll_from_status(node: str, sent: float, received: float, status: Status) -> Poll:
@@ -213,7 +215,7 @@ class _NodePoller:
                     status = read_status(self._system, parser, http_status, body)
                     poll = None if status is None else _poll_from_status(self._node, sent, received, status)
                 except StatusError as error:
-                    poll = _failed_poll(self._node, sent, received, http_status, error)
+                    poll = _failed_poll(self._node, sent, received, http_status, body, error)
                     # only a node that is this system, and requires a login, gets the key or a token
                     if self.token is not None and poll.kind is PollKind.DENIED and not error.foreign:
                         renewal = await self.token.renew(self._system.outcome(http_status, body).meaning, self._send)

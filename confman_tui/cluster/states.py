@@ -21,6 +21,8 @@ OTHER_CLUSTER = "belongs to a different cluster"
 """The `Poll.detail` of a node that belongs to a different cluster."""
 NO_NODE_RESPONDS = "no node responds"
 """All that can be said while `ClusterView.is_away`."""
+ONLY_ERRORS = "the cluster responds only with errors"
+"""All that can be said while `ClusterView.has_only_errors`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +92,8 @@ class Poll:
     """If the endpoint is a load balancer: the poll as attributed to the member that responded."""
     listed: ListedVoters | None = None
     """The node's latest list of voters, on systems that list their members."""
+    failed_with: int = 0
+    """The HTTP status of a response that was no status; otherwise 0."""
     other_cluster: bool = False
     """Whether the poll failed because a node of a different cluster responded."""
     pause_s: float = 0.0
@@ -144,6 +148,8 @@ class NodeState(StrEnum):
     """Not recognised as a node of the expected system and cluster, or its certificate is not trusted."""
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
+    SERVER_ERROR = "server_error"
+    """Responds with a 5xx in place of its status."""
     THROTTLED = "throttled"
     """Keeps throttling the polls, so nothing is known of it. It is neither down nor healthy."""
     DENIED = "denied"
@@ -159,6 +165,7 @@ FAILED_POLL_STATES: dict[PollKind, NodeState] = {
     PollKind.UNTRUSTED: NodeState.NOT_CONFMAN,
     PollKind.WRONG: NodeState.WRONG,
     PollKind.ERROR: NodeState.WRONG,
+    PollKind.SERVER_ERROR: NodeState.SERVER_ERROR,
 }
 
 HEALTHY_STATES = frozenset({NodeState.LEADER, NodeState.FOLLOWER, NodeState.LEARNER, NodeState.PROXY})
@@ -169,7 +176,7 @@ FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
 NO_RESPONSE_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
 """Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
 SILENT_STATES = NO_RESPONSE_STATES - {NodeState.WRONG}
-"""Nothing, or another kind of server, responds at the node's address."""
+"""Nothing that responds at the node's address shows that the system works there."""
 UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
 """Nothing at all responds at the node's address."""
 ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
@@ -195,6 +202,7 @@ STATE_TEXT: dict[NodeState, str] = {
     NodeState.SILENT: "unresponsive",
     NodeState.NOT_CONFMAN: "not recognised",
     NodeState.WRONG: "wrong answer",
+    NodeState.SERVER_ERROR: "returning errors",
     NodeState.THROTTLED: "throttled",
     NodeState.DENIED: "access denied",
 }
@@ -296,6 +304,12 @@ class ClusterView:
         return all_refuse and not self.is_powered_off and any(node.last_answer for node in self.present)
 
     @property
+    def has_only_errors(self) -> bool:
+        """Whether nothing is known of the cluster, although some node responds: with an error."""
+        has_error = any(node.state is NodeState.SERVER_ERROR for node in self.nodes)
+        return has_error and self.blindness is Blindness.UNREACHABLE
+
+    @property
     def member_lacks_leader(self) -> bool:
         """Whether no leader is known, and a member says so. One that follows a leader we can't reach does not."""
         says_so = any(view.is_evidence and view.state in _LEADERLESS_STATES for view in self.nodes)
@@ -339,6 +353,8 @@ class ClusterView:
     def why_no_leader(self) -> str:
         if self.leader_is_hidden:
             return "the leader is unknown, because the nodes refuse the polls"
+        if self.has_only_errors:
+            return ONLY_ERRORS
         if self.blindness is Blindness.UNREACHABLE:
             return NO_NODE_RESPONDS if self.is_away else "the cluster is unreachable from here"
         elsewhere = self.unconfigured_leader
@@ -384,6 +400,8 @@ class FactKind(StrEnum):
     NOT_ANSWERING = "not_answering"
     NODE_WRONG = "node_wrong"
     """A node responds, but not like the expected system."""
+    SERVER_ERROR = "server_error"
+    """A node responds with an error. JSON has it as `NODE_WRONG`."""
     NODE_BACK = "node_back"
     MEMBER_ADDED = "member_added"
     MEMBER_UPDATED = "member_updated"

@@ -63,11 +63,15 @@ class Unobserved:
     stalled_by: Bottleneck = Bottleneck.NOT_RECORDED
     """Set if no poll was made because the polling process waited for a core."""
     failed_process: FailedProcess = FailedProcess.NONE
+    had_errors: bool = False
+    """Of `Blindness.UNREACHABLE`: whether nodes did respond when it began, but only with errors."""
 
     @property
     def cause_text(self) -> str:
         if self.asleep_s:
             return "this machine slept"
+        if self.had_errors:
+            return "the cluster responded only with errors"
         if self.failed_process:
             return _FAILED_PROCESS_TEXTS[self.failed_process]
         return stall_text(self.stalled_by) if self.stalled_by else self.cause.text

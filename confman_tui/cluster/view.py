@@ -34,6 +34,7 @@ _FAILURE_FACTS: dict[NodeState, FactKind] = {
     NodeState.SILENT: FactKind.NOT_ANSWERING,
     NodeState.NOT_CONFMAN: FactKind.NODE_WRONG,
     NodeState.WRONG: FactKind.NODE_WRONG,
+    NodeState.SERVER_ERROR: FactKind.SERVER_ERROR,
 }
 _RIVAL_CLAIM = "another node claims to lead"
 

@@ -50,6 +50,7 @@ def _failures(
     left: Iterable[FaultCycle],
     down_nodes: Sequence[str],
     unresponsive: Sequence[str],
+    returning_errors: Sequence[str],
     advice_for: RecoveryAdvice,
 ) -> Iterator[Statement]:
     """Yield a statement for each fault that was cut short, and each node that did not recover."""
@@ -63,8 +64,11 @@ def _failures(
             yield RecoveredTooLate(nodes=(cycle.node,), why=cycle.late_reason)
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     for cycle in (came_back[node] for node in down_nodes if node in came_back):
-        advice = advice_for(cycle) if cycle.fault.kind.ends_process else ""
-        yield DownAgain(nodes=(cycle.node,), advice=advice, timed_out=cycle.node in unresponsive)
+        returns_errors = cycle.node in returning_errors
+        advice = advice_for(cycle) if cycle.fault.kind.ends_process and not returns_errors else ""
+        yield DownAgain(
+            advice, timed_out=cycle.node in unresponsive, returns_errors=returns_errors, nodes=(cycle.node,)
+        )
 
 
 def _missed_faults(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> Iterator[Statement]:
@@ -101,6 +105,7 @@ def faults_finding(
     missed_events: Sequence[str] = (),
     without_writes_s: float | None = None,
     unresponsive: Sequence[str] = (),
+    returning_errors: Sequence[str] = (),
 ) -> Finding | None:
     """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
     that were due but never requested, ``load_ended_at`` is the load's end time, and ``down_nodes`` lists the nodes that
@@ -111,7 +116,7 @@ def faults_finding(
         return None
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    failures = _failures(cycles, left, down_nodes, unresponsive, advice_for)
+    failures = _failures(cycles, left, down_nodes, unresponsive, returning_errors, advice_for)
     problems = [(FindingStatus.FAILED, failure) for failure in failures]
     if without_writes_s is not None:
         problems.append((FindingStatus.FAILED, WritesDidNotResume(seconds=without_writes_s, why=None)))

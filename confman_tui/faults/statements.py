@@ -152,6 +152,7 @@ class DownAgain(NodeCondition, frozen=True):
     word = Reason.NOT_RECOVERED
     advice: str
     timed_out: bool = False
+    returns_errors: bool = False
 
 
 class WritesDidNotResume(Statement, frozen=True):

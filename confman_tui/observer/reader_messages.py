@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from confman_tui.cluster.node_logs import LogSource, NodeLogLine, PolledLeader
+from confman_tui.cluster.node_logs import LoggedError, LogSource, NodeLogLine, PolledLeader
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.secret import Secret
 from confman_tui.elections.events import LoggedEvent, NewMessage
@@ -56,3 +56,4 @@ class NodeReading(msgspec.Struct, frozen=True, tag=True):
     """The lines logged since the previous reading, in order of time."""
     skipped_lines: int
     request: int
+    errors: tuple[LoggedError, ...] = ()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.model import HealthFinding, Problem
 from confman_tui.core.text.numbers import counted_without_zeros, name_list, plural_s, seconds
 from confman_tui.results.timeline.watch_summary import WatchSummary
 
@@ -35,10 +35,16 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
         leaderless += f", {changes} membership change{plural_s(changes)}"
     missing = [seen.finding for seen in summary.findings_besides_restarts if seen.finding.kind is Problem.MEMBER_DOWN]
     were_down = ""
-    for state, timed_out in (("down", False), ("unresponsive", True)):
-        if names := [finding.subject for finding in missing if finding.timed_out is timed_out]:
+    for state in ("down", "unresponsive", "returning errors"):
+        if names := [finding.subject for finding in missing if _state_text(finding) == state]:
             were_down += f", {name_list(names)} {'was' if len(names) == 1 else 'were'} {state}"
     return f"{many or 'no'} election{plural_s(many)} {when}{causes}, {leaderless}{were_down}"
+
+
+def _state_text(missing: HealthFinding) -> str:
+    if missing.returns_errors:
+        return "returning errors"
+    return "unresponsive" if missing.timed_out else "down"
 
 
 def monitoring_requests_text(polls: int, probe_writes: int, scrapes: int) -> str:

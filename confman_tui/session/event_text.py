@@ -336,6 +336,7 @@ def cluster_change_line(fact: Fact, names: NodeNames) -> EventLine:
         FactKind.NODE_DOWN: ("✕", f"{node} down{detail}", bad),
         FactKind.NOT_ANSWERING: ("…", f"{node} unresponsive{detail}", bad),
         FactKind.NODE_WRONG: ("⚠", f"{node} is not recognised{detail}", bad),
+        FactKind.SERVER_ERROR: ("⚠", f"{node} responds with an error{detail}", bad),
         FactKind.NODE_BACK: ("○", f"{node} back{term}{detail}", news),
     }[fact.kind]
     # A resumed node responds to polls sent during the pause, so it counts as back only when the response arrives.
@@ -434,6 +435,7 @@ _PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
     Problem.LEADER_NOT_LISTED,
     Problem.MEMBER_DOWN,
     Problem.MEMBER_NOT_READY,
+    Problem.DATA_DIFFERS,
     Problem.MIXED_VERSIONS,
     Problem.EVEN_VOTERS,
     Problem.NOT_OBSERVED,

@@ -11,7 +11,7 @@ from typing import Literal
 import msgspec
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
-from confman_tui.cluster.node_logs import LogSource, NodeLogLine
+from confman_tui.cluster.node_logs import LoggedError, LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.elections.events import LoggedEvent, NewMessage, UnusualLine
 from confman_tui.history.finding import Finding
@@ -218,6 +218,7 @@ class UnsavedLinesRead:
     events: tuple[LoggedEvent, ...] = ()
     new_lines: tuple[UnusualLine, ...] = ()
     """The events and the messages of a `RaftEventsLogged`, with their text."""
+    errors: tuple[LoggedError, ...] = ()
 
 
 class LogSourcesChanged(msgspec.Struct, frozen=True):

@@ -157,6 +157,7 @@ class RestartCheck:
                 return False  # the nodes went away again, so the reads may be of two different clusters
             is_between_runs = all(restart.is_between_runs for restart in restarts)
             was_emptied = is_between_runs and is_emptied(verification, log)
+            self._record_data_check(verification, was_emptied=was_emptied)
             if is_between_runs or not verification.passed:  # a run has said what became of its own keys
                 await self._report(verification, restarts[0], was_emptied=was_emptied)
             if verification.failed:
@@ -174,6 +175,16 @@ class RestartCheck:
         if verification.conclusive:
             dataset.note_seeds_checked(began)
         return was_emptied
+
+    def _record_data_check(self, verification: Verification, *, was_emptied: bool) -> None:
+        """A pass clears no node, since the keys of a run that failed are not read again."""
+        monitor = self._cluster.monitor
+        is_conclusive = not self._cluster.dataset.maybe_overwritten and self._session.settings.verify.mode != "off"
+        monitor.health.record_data_check(
+            monitor.view,
+            right=monitor.nodes if was_emptied else (),
+            differing=verification.diverged_nodes if is_conclusive else (),
+        )
 
     async def _read_back(self, log: OperationLog, renewals: Sequence[Entry], wait_s: float) -> Verification:
         cluster = self._cluster

@@ -28,6 +28,7 @@ _COLOR_KEY_BY_STATE: dict[NodeState, str] = {
     NodeState.SILENT: "silent",
     NodeState.NOT_CONFMAN: "alarm",
     NodeState.WRONG: "alarm",
+    NodeState.SERVER_ERROR: "alarm",
 }
 
 
@@ -47,6 +48,7 @@ STATE_HELP = {
     NodeState.SILENT: "accepts connections but does not respond",
     NodeState.NOT_CONFMAN: "another service responds on its port",
     NodeState.WRONG: "its status has invalid values",
+    NodeState.SERVER_ERROR: "responds with an error in place of its status",
     NodeState.THROTTLED: "rate-limits the polls: its state is unknown",
     NodeState.DENIED: "denies the polls: its state is unknown",
 }

@@ -6,9 +6,11 @@ from math import ceil
 
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
+from confman_tui.checks.node_errors import ErrorRepeated
 from confman_tui.checks.observed import ClusterNotObserved, PartNotObserved
 from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.findings.of_members import repeated_error_text
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import Reason
@@ -60,7 +62,16 @@ class NodeDownWording(Wording[NodeDown]):
     advice = Advice.to_look_at_nodes(Reason.NODE_DOWN)
 
     def sentence(self, found: NodeDown, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} {is_text(found, 'unresponsive' if found.timed_out else 'down')}"
+        return f"{nodes_text(found, names)} {is_text(found, _failure_text(found))}"
+
+    def advice_on(self, found: NodeDown, context: AdviceContext) -> Advice:
+        return NodeNotServingWording.advice if found.returns_errors else self.advice
+
+
+def _failure_text(found: NodeDown | NodeOutOfService) -> str:
+    if found.returns_errors:
+        return "responding with an error"
+    return "unresponsive" if found.timed_out else "down"
 
 
 class NodeNotServingWording(Wording[NodeNotServing]):
@@ -75,13 +86,21 @@ class NodeOutOfServiceWording(Wording[NodeOutOfService]):
     advice = Advice(Reason.NODE_OUT_OF_SERVICE, "read that node's log for those seconds")
 
     def sentence(self, found: NodeOutOfService, names: NodeNames) -> str:
-        absent = "unresponsive" if found.timed_out else "down"
-        seconds = {absent: found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
+        seconds = {_failure_text(found): found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
         spells = name_list(f"{what} for {time_s:.1f} s" for what, time_s in seconds.items() if round(time_s, 1))
         lasting = "until the end of the run" if found.at_run_end else "and still is"
         details = [f"{found.times:,} times" if found.times > 1 else "", lasting if found.is_lasting else ""]
         how_often = in_brackets(", ".join(filter(None, details)))
         return f"{nodes_text(found, names)} was {spells} outside any fault or election{how_often}"
+
+
+class ErrorRepeatedWording(Wording[ErrorRepeated]):
+    advice = Advice("repeated error", "read that node's log from where the error first appears")
+
+    def sentence(self, found: ErrorRepeated, names: NodeNames) -> str:
+        return (
+            f"{nodes_text(found, names)} {repeated_error_text(found.level, found.count, found.seconds, found.message)}"
+        )
 
 
 class WritesDidNotResumeWording(Wording[WritesDidNotResume]):
@@ -132,7 +151,7 @@ def _others_text(times: int) -> str:
 class ClusterNotObservedWording(Wording[ClusterNotObserved]):
     advice = Advice(Reason.NOT_OBSERVED, "run it again from a machine that stays awake and connected")
     starved = advice.unless("this program got no CPU", "run it again on a machine with a free core")
-    silent = advice.unless("no node responded", "read the nodes' logs: they show whether the nodes worked meanwhile")
+    silent = advice.unless("no node gave its status", "read the nodes' logs: they show whether they worked meanwhile")
     refused = advice.unless("the polls were throttled or denied", "check the credentials, and the nodes' rate limits")
 
     def sentence(self, found: ClusterNotObserved, names: NodeNames) -> str:

@@ -209,6 +209,8 @@ class DownAgainWording(Wording[DownAgain]):
     def sentence(self, found: DownAgain, names: NodeNames) -> str:
         silent = "unresponsive" if found.at_run_end else "unresponsive now"
         state = silent if found.timed_out else "down again"
+        if found.returns_errors:
+            state = "responding with an error"
         return f"{nodes_text(found, names)} came back, but {is_text(found, state)}{in_brackets(found.advice)}"
 
 

@@ -68,5 +68,5 @@ async def test_a_vault_standby_that_redirects_other_systems_requests_is_vault():
 @pytest.mark.parametrize("response", [REDIRECT, http(403, "Forbidden"), http(500, "oops")], ids=["307", "403", "500"])
 async def test_a_response_that_any_server_could_give_identifies_none(response):
     async with answering(response) as node:
-        with pytest.raises(ClusterError, match="does not show which" if b" 403 " in response else "is neither Confman"):
+        with pytest.raises(ClusterError, match="is neither Confman" if response is REDIRECT else "does not show which"):
             await find_system((node.url,), TLS)

@@ -29,6 +29,10 @@ A = ("a",)
 SAMPLES = (
     of_members.MemberDown(members=A, error="timed out", timed_out=True),
     of_members.MemberDown(members=A, error="connection refused", still_leads=True),
+    of_members.MemberDown(members=A, error="answers 500, empty", returns_errors=True),
+    of_members.ErrorRepeats(members=A, level="ERROR", count=34, seconds=10.2, message="no space left"),
+    of_members.DataDiffers(members=A),
+    of_cluster.OnlyErrorResponses(),
     of_members.MemberRefusesPolls(members=A, error="denies the status request"),
     of_members.MemberNotReady(members=A, error="it knows no leader"),
     of_members.NotReadyBehindBalancer(members=A, error=""),

@@ -16,6 +16,7 @@ from confman_tui.cluster.polling import Poller, _NodePoller
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.core.clock import now
 from confman_tui.core.supervision import take_unexpected
+from confman_tui.systems import SYSTEMS
 from tests.support.odd_servers import OddServer, answering, free_port, http, serving
 from tests.support.polls import poll_once
 from tests.support.stepped_loop import run_stepped
@@ -431,6 +432,16 @@ async def test_a_proxy_without_its_node_is_a_node_that_is_down_and_no_other_prog
         (poll,) = await poll_once([server.url], deadline_s=DEADLINE_S)
         assert await find_system([server.url], None) is None
     assert (poll.kind, poll.detail) == (PollKind.RESET, f"answers {status} with '<html>Bad Gateway</html>'")
+
+
+@pytest.mark.parametrize("system", ["confman", "etcd", "consul", "vault"])
+@pytest.mark.parametrize(("status", "body"), [(500, ""), (500, "oops"), (503, '{"error":"busy"}'), (507, "")])
+async def test_any_other_5xx_is_a_node_that_responds_with_an_error(system, status, body):
+    async with answering(http(status, body)) as server:
+        poller = _NodePoller(server.url, now, DEADLINE_S, system=SYSTEMS[system])
+        poll = await poller.poll()
+        await poller.aclose()
+    assert (poll.kind, poll.failed_with) == (PollKind.SERVER_ERROR, status)
 
 
 def polled(node, takes_s, clock_jumps_s=0.0):

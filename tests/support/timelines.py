@@ -42,7 +42,7 @@ def parse_response(node: str, sent: float, received: float, status: int, body: b
     try:
         return _poll_from_status(node, sent, received, CONFMAN.status(status, body))
     except StatusError as error:
-        return _failed_poll(node, sent, received, status, error)
+        return _failed_poll(node, sent, received, status, body, error)
 
 
 def _poll(node: str, sent: float, recorded: Any) -> Poll:

@@ -4,7 +4,7 @@ node that responds to polls serves reads too. No I/O."""
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
@@ -40,6 +40,8 @@ class NodeAvailability:
     basis: Basis
     reads_failed: int = 0
     """The load's own reads that failed on this node, whatever the other nodes did."""
+    returned_errors: bool = False
+    """Whether most of its failed polls got an error response."""
 
 
 class _FailureTracker(msgspec.Struct):
@@ -83,12 +85,14 @@ class ReadAvailability:
         self._nodes = tuple(nodes)
         self._polls = defaultdict[str, _FailureTracker](lambda: _FailureTracker(read_timeout_s, poll_s + MAX_PAUSE_S))
         self._readers = defaultdict[tuple[str, int], _FailureTracker](lambda: _FailureTracker(0.0, MAX_PAUSE_S))
+        self._failed_polls = defaultdict[str, Counter[PollKind]](Counter)
 
     def record_poll(self, poll: Poll) -> None:
         if poll.kind is PollKind.ANSWER:
             self._polls[poll.node].record_success(poll.sent, poll.answered)
         else:
             self._polls[poll.node].record_failure(poll.sent, poll.answered, refused=poll.kind is not PollKind.TIMEOUT)
+            self._failed_polls[poll.node][poll.kind] += 1
 
     def record_read(self, read: Operation) -> None:
         reader = self._readers[read.node, read.client]
@@ -112,7 +116,9 @@ class ReadAvailability:
         for node, periods in without.items():
             alone = _total_seconds(periods) - _total_seconds(_intersection(periods, nowhere))
             times = sum(_total_seconds([one]) - _total_seconds(_intersection([one], nowhere)) > 0 for one in periods)
-            found.append(NodeAvailability(node, max(0.0, alone), times, basis))
+            failed = self._failed_polls[node]
+            returned_errors = failed[PollKind.SERVER_ERROR] > failed.total() / 2
+            found.append(NodeAvailability(node, max(0.0, alone), times, basis, returned_errors=returned_errors))
         return tuple(found)
 
     def _unserved_periods(self, node: str, end: float, basis: Basis) -> list[Period]:

@@ -23,6 +23,7 @@ from confman_tui.clients.errors import (
     GenericRejectionError,
     RefusalError,
     RejectedError,
+    StatusFailedError,
     ThrottledError,
     UnknownSystemError,
     UnreachableError,
@@ -143,6 +144,10 @@ def _unrecognised_node_error(
     has_foreign_response = any(isinstance(error, UnknownSystemError) for _, error in errors)
     if isinstance(first_error, DeniedError) and not has_foreign_response:
         return DeniedError(f"{first_error}; that does not show which system it runs")
+    for request, error in errors:
+        if isinstance(error, StatusFailedError):
+            failure = f"{request.method} {request.path} {error}"
+            return ClusterError(f"{node} responds with an error, which does not show which system it runs: {failure}")
     titles = " nor ".join(system.facts.title for system in systems)
     negation = "neither" if len(systems) > 1 else "not"
     reasons = "; ".join(f"{request.method} {request.path} {error}" for request, error in errors)

@@ -169,6 +169,7 @@ def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], qu
         needed=quorum,
         includes_non_voters=bool(health.unidentified_non_voters),
         timed_out=any(voter.timed_out for voter in voters),
+        returns_errors=any(voter.returns_errors for voter in voters),
     )
 
 
@@ -206,8 +207,13 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
     if evidence.refuses_polls:
         yield of_members.MemberRefusesPolls(members=about, error=member.error)
     elif member.role is Role.DOWN or evidence.responds is False:
-        leads = member.role is Role.LEADER
-        yield of_members.MemberDown(members=about, error=member.error, still_leads=leads, timed_out=member.timed_out)
+        yield of_members.MemberDown(
+            members=about,
+            error=member.error,
+            still_leads=member.role is Role.LEADER,
+            timed_out=member.timed_out,
+            returns_errors=member.returns_errors,
+        )
     elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
         return
     elif evidence.connect_error:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
@@ -122,6 +122,8 @@ class MemberHealth:
     """Why it is down or not ready."""
     timed_out: bool = field(default=False, kw_only=True)
     """Whether it does not respond because its polls time out."""
+    returns_errors: bool = field(default=False, kw_only=True)
+    """Whether it counts as not responding because its polls get an error in place of its status."""
     evidence: MemberEvidence = MemberEvidence()
     own_name: str = ""
     """If this program chose ``name``: the name in the member list, or else the address. JSON and metrics have this."""
@@ -138,6 +140,8 @@ class MemberHealth:
 
     @property
     def role_text(self) -> str:
+        if self.role is Role.DOWN and self.returns_errors:
+            return "returning errors"
         return "unresponsive" if self.role is Role.DOWN and self.timed_out else self.role.replace("_", " ")
 
     @property
@@ -276,6 +280,11 @@ class ClusterHealth:
             return member.voter
         leader_is_only_voter = self.counted_voters == 1 and any(member.role is Role.LEADER for member in self.members)
         return False if leader_is_only_voter else None
+
+    def with_findings(self, findings: Iterable[HealthFinding]) -> ClusterHealth:
+        """Return the health with these further findings, still the worst first."""
+        by_severity = sorted((*self.findings, *findings), key=lambda finding: list(Severity).index(finding.severity))
+        return replace(self, findings=tuple(by_severity))
 
     def member(self, endpoint: str) -> MemberHealth | None:
         return next((member for member in self.members if member.endpoint == endpoint), None)

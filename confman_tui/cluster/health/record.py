@@ -22,8 +22,8 @@ class SeenFinding:
     last_at: float = 0.0
     """The time of the latest assessment that had it."""
     without_timeout: HealthFinding | None = None
-    """The latest form of the finding that had more evidence than a timeout. It describes a problem that has ended,
-    because the polls of a killed node time out while it starts again."""
+    """The latest form of the finding that was neither a timeout nor an error response. It describes a problem that
+    has ended, because a killed node's polls may end so while it starts again."""
 
     @property
     def text(self) -> str:
@@ -38,7 +38,8 @@ class SeenFinding:
 def _with_finding(seen: SeenFinding, present: HealthFinding | None) -> SeenFinding:
     if present is None:
         return replace(seen, finding=seen.without_timeout or seen.finding)
-    return replace(seen, finding=present, without_timeout=seen.without_timeout if present.timed_out else present)
+    may_be_starting = present.timed_out or present.returns_errors
+    return replace(seen, finding=present, without_timeout=seen.without_timeout if may_be_starting else present)
 
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:

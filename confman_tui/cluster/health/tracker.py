@@ -29,7 +29,7 @@ from confman_tui.cluster.health.agreement import Conflicts, ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding
 from confman_tui.cluster.health.cluster_progress import ClusterProgress
-from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds
+from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds, OnlyErrorResponses
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
 from confman_tui.cluster.health.log_progress import LeadersLog
@@ -188,8 +188,7 @@ class HealthTracker:
             ]
         counted_voters = view.membership.counted.voters if view.membership.counted else None
         if not service.is_possible and _is_unreachable(view, members):
-            advice = f"Nothing listens there: {how}." if (how := start_advice(view)) else ""
-            unreachable = NoNodeResponds() if view.is_away else ClusterUnreachable(system_advice=advice)
+            unreachable = _unreachable_finding(view)
             return ClusterHealth(view.at, tuple(members), (unreachable, *findings), counted_voters=counted_voters)
         has_leader = view.leader is not None
         health = assess(
@@ -368,6 +367,15 @@ def _is_unreachable(view: ClusterView, members: Sequence[MemberHealth]) -> bool:
     silent = {node.node for node in view.nodes if node.state is NodeState.SILENT}
     may_respond = any(member.evidence.responds is not False for member in members if member.endpoint in silent)
     return view.blindness is Blindness.UNREACHABLE and not may_respond
+
+
+def _unreachable_finding(view: ClusterView) -> HealthFinding:
+    if view.has_only_errors:
+        return OnlyErrorResponses()
+    if view.is_away:
+        return NoNodeResponds()
+    how = start_advice(view)
+    return ClusterUnreachable(system_advice=f"Nothing listens there: {how}." if how else "")
 
 
 def _has_undecided_member(view: ClusterView, members: Sequence[MemberHealth]) -> bool:

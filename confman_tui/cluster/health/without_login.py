@@ -30,4 +30,5 @@ def lost_quorum_finding(
         total=len(members),
         are_minority=are_minority,
         timed_out=any(member.timed_out for member in members),
+        returns_errors=any(member.returns_errors for member in members),
     )

@@ -17,6 +17,7 @@ from confman_tui.core.text.log_lines import continues_message
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent
 from confman_tui.elections.raft_logs.event_limit import EventLimit, is_routine
 from confman_tui.elections.raft_logs.reader import KEYWORDS, RaftLogReader
+from confman_tui.observer.logs.error_counter import ErrorCounter
 from confman_tui.observer.logs.log_tail import LogTail
 from confman_tui.observer.logs.new_messages import NewMessages
 
@@ -52,6 +53,7 @@ class ClusterLogs:
         self._without_leader: list[str] = []
         """The nodes whose logs were joined in the middle, until their parsers have been told the leader."""
         self.new_messages = NewMessages()
+        self.errors = ErrorCounter()
         for node in paths:
             self.new_messages.follow(node, clock())
 
@@ -94,13 +96,15 @@ class ClusterLogs:
                 relevance.setdefault(id(line), ElectionRelevance.ROUTINE)
             else:
                 relevance[id(line)] = ElectionRelevance.DECISIVE
-        self._is_first_poll = False
-        classified = []
+        classified: list[NodeLogLine] = []
         for message in _messages(lines):
             with_id = list(_classified(message, relevance))
             classified += with_id
             if id(message[0]) not in steps:
                 self.new_messages.add(with_id, now)
+            if not self._is_first_poll:
+                self.errors.add(message)
+        self._is_first_poll = False
         self._log.extend(classified)
         return tuple(events)
 

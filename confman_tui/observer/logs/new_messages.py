@@ -20,7 +20,7 @@ MIN_PAUSE_S = 3.0
 MAX_PER_S = 5
 """For each node and level."""
 _MAX_REMEMBERED = 5_000
-_MAX_JOINED_LINES = 4
+MAX_JOINED_LINES = 4
 _PATTERN_WORDS = 6
 _LOGFMT_MESSAGE = re.compile(r'(?:time|ts|level)=.*? msg="([^"]*)"')
 _QUOTED = re.compile(r""""[^"]*"|'[^']*'""")
@@ -63,7 +63,7 @@ class NewMessages:
             return
         if first.may_be_old or now - self._followed_since[first.node] < LEARNING_S:
             return
-        text = _text_of(message)
+        text = text_of_message(message)
         if (first.level is LogLevel.FATAL or not _TELLS_NOTHING.search(text)) and self._has_room_for(first, now):
             level = first.level.name.lower()
             line = UnusualLine(round(first.at, 6), first.node, level, hide(text)[:MAX_EVENT_LINE_CHARS])
@@ -80,7 +80,7 @@ class NewMessages:
         if first.message_id not in self._patterns:
             if len(self._patterns) > _MAX_REMEMBERED:
                 self._patterns.clear()
-            words = _PLAIN_WORD.findall(_QUOTED.sub("", _text_of(message)))
+            words = _PLAIN_WORD.findall(_QUOTED.sub("", text_of_message(message)))
             self._patterns[first.message_id] = hash((first.level, *words[:_PATTERN_WORDS]))
         return self._patterns[first.message_id]
 
@@ -92,9 +92,9 @@ class NewMessages:
         return self._counts[line.node, line.level] <= MAX_PER_S
 
 
-def _text_of(message: Sequence[NodeLogLine]) -> str:
+def text_of_message(message: Sequence[NodeLogLine]) -> str:
     """Return the message without time, level and stack trace, but with the exception that follows it."""
-    first, *others = (line.text for line in message[:_MAX_JOINED_LINES])
+    first, *others = (line.text for line in message[:MAX_JOINED_LINES])
     found = _LOGFMT_MESSAGE.match(first)
     start = found[1] + first[found.end() :] if found else message_of(first)
     return " ".join([start, *(text.strip() for text in others if not is_stack_frame(text))])

@@ -78,7 +78,7 @@ def _degradation_text(health: ClusterHealth) -> str:
     subjects_by_kind: dict[str, list[str]] = {}
     for finding in health.findings:
         if finding.severity is Severity.DEGRADED and finding.kind is not Problem.NOT_OBSERVED:
-            subjects_by_kind.setdefault(finding.kind.label, []).append(finding.subject)
+            subjects_by_kind.setdefault(finding.label, []).append(finding.subject)
     return "; ".join(
         ": ".join(filter(None, (kind, ", ".join(filter(None, subjects)))))
         for kind, subjects in subjects_by_kind.items()
@@ -113,6 +113,8 @@ def database_size_text(member: MemberHealth) -> str:
 
 
 def _failed_checks_or_ok_text(member: MemberHealth) -> str:
+    if member.returns_errors:
+        return "status fails"
     if member.evidence.connect_error:
         return "no new connections"
     if member.evidence.leader_contact_error:

@@ -306,6 +306,8 @@ def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True)
     if not round(availability.unserved_s or 0.0, 1):
         return ""
     times = f"{availability.times:,} times; " if availability.times > 1 else ""
+    if availability.returned_errors:
+        return f"responded with errors for {availability.unserved_s:.1f} s ({times}by {availability.basis})"
     what = "served no reads" if load_reads or availability.basis is Basis.READS else "did not respond"
     return f"{what} for {availability.unserved_s:.1f} s while others did ({times}by {availability.basis})"
 

@@ -70,12 +70,29 @@ def unexplained_absences(
         times = 1 + sum(later.start > earlier.end for earlier, later in pairwise(spells))
         time = NodeTime(node, **_seconds_by_condition(spells))
         is_lasting = spells[-1].end >= end
-        states = {state for spell in spells for _, _, (state, _) in timeline.roles.states(node, spell.start, spell.end)}
-        timed_out = states & FAILED_STATES == {NodeState.SILENT}
+        failed_s = _seconds_by_failed_state(timeline, node, spells)
         statements.append(
-            NodeOutOfService(time.down_s, time.not_ready_s, time.behind_s, times, is_lasting, timed_out, nodes=(node,))
+            NodeOutOfService(
+                time.down_s,
+                time.not_ready_s,
+                time.behind_s,
+                times,
+                is_lasting,
+                timed_out=failed_s.keys() == {NodeState.SILENT},
+                returns_errors=failed_s.get(NodeState.SERVER_ERROR, 0.0) > time.down_s / 2,
+                nodes=(node,),
+            )
         )
     return statements
+
+
+def _seconds_by_failed_state(timeline: RunTimeline, node: str, spells: Sequence[_Spell]) -> dict[NodeState, float]:
+    seconds: dict[NodeState, float] = {}
+    for spell in spells:
+        for since, until, (state, _) in timeline.roles.states(node, spell.start, spell.end):
+            if state in FAILED_STATES:
+                seconds[state] = seconds.get(state, 0.0) + until - since
+    return seconds
 
 
 def _seconds_by_condition(spells: Sequence[_Spell]) -> dict[str, float]:

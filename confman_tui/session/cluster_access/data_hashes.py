@@ -92,6 +92,9 @@ async def compare_and_describe(cluster: MonitoredCluster) -> str:
     differ = len(set(hashes.values())) > 1
     if not differ and len(set(earlier.values())) > 1 and not earlier.keys() <= hashes.keys():
         agreement.hashes = earlier
+    if not differ:
+        equal = [member.endpoint for member in health.members if member.endpoint and member.name in hashes]
+        cluster.monitor.health.record_data_check(cluster.monitor.view, right=equal, differing=())
     compared = f"the data hashes of {', '.join(hashes)} {'differ' if differ else 'are equal'}" if hashes else ""
     return "; ".join(filter(None, (compared, missing and f"not compared: {missing}")))
 

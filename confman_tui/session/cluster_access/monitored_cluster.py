@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 from dataclasses import replace
 from functools import partial
+from http import HTTPStatus
 from typing import TYPE_CHECKING
 
 from confman_tui.clients.client import ClusterClient
@@ -16,7 +17,7 @@ from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
 from confman_tui.cluster.health.rules import check_certificates
 from confman_tui.cluster.member_changes import limitations
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
-from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.cluster.states import ClusterView, NodeState, Poll, PollKind
 from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
@@ -174,11 +175,16 @@ class MonitoredCluster:
         a wrong system instead, as long as one endpoint responds."""
         view = self.monitor.view
         now = self._clock()
+        unidentified = self._errors_of_unidentified_nodes()
         try:
             if self.demo is None and not self.found.assumed:
                 odd = [node.node for node in view.nodes if node.state is NodeState.NOT_CONFMAN]
+                if not view.responding:
+                    odd += [poll.node for poll in unidentified]
                 await reject_unusable_endpoints(self._settings, odd, self.system)
             self.monitor.reject_wrong_nodes()
+            if unidentified and not (view.responding and self._shows_failed_nodes):
+                raise ClusterError(f"{unidentified[0].node} responds with an error: it {unidentified[0].detail}")
         except ClusterError as error:
             for finding in check_certificates(self.monitor.health.tracker.certificate_expiries, now):
                 if finding.topic == CLIENT_CERTIFICATE and finding.has_expired and not view.responding:
@@ -188,6 +194,26 @@ class MonitoredCluster:
             self._emit(NoticeGiven(Level.WARNING, str(error), now))
         if not self.monitor.view_machine.has_status:
             await check_access(self._settings, self.client, view)
+
+    @property
+    def _shows_failed_nodes(self) -> bool:
+        """Whether the command monitors or is the dashboard, so that a failed node is something to see."""
+        traits = self._settings.traits
+        return traits.only_monitors or (traits.offers_every_run and not self._settings.headless)
+
+    def _errors_of_unidentified_nodes(self) -> list[Poll]:
+        """Return the polls of the endpoints that have only ever responded with errors, and so may be any server. A 503
+        is usual while a node starts, and a plug-in's store may send any error then."""
+        if self.system.facts.is_plugin:
+            return []
+        view = self.monitor.view
+        return [
+            poll
+            for poll in self.monitor.view_machine.latest_polls
+            if poll.kind is PollKind.SERVER_ERROR
+            and poll.failed_with != HTTPStatus.SERVICE_UNAVAILABLE
+            and view.node(poll.node).last_answer is None
+        ]
 
     async def disconnect(self) -> None:
         """End the polls, the connections and the demo cluster's processes."""

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from math import inf
 from typing import TYPE_CHECKING
 
+from confman_tui.cluster.health.differing_data import DifferingData
 from confman_tui.cluster.health.injected import with_injected_causes
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.health.repeated_errors import RepeatedErrors
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
 from confman_tui.results.timeline.observed_events import HealthChanged
 
@@ -41,10 +44,22 @@ class HealthMonitor:
         self._counters_read_at = -inf
         self._emit = emit
         self._ever_raised: set[object] = set()
+        self._repeated_errors = RepeatedErrors()
+        self._differing_data = DifferingData()
+
+    def record_logged_errors(self, errors: Sequence[LoggedError], may_quote: bool) -> None:
+        self._is_outdated |= self._repeated_errors.record(errors, may_quote=may_quote)
+
+    def record_data_check(self, view: ClusterView, *, right: Iterable[str], differing: Iterable[str]) -> None:
+        """Note the nodes whose data a check has found to be right, and to differ from the others'."""
+        if self._differing_data.record_check(view, right=right, differing=differing):
+            self.refresh(view)
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool, in_doubt: bool) -> None:
         """``in_doubt``: whether it is too early to blame a node for its failed poll, so that the health has to wait."""
         self._is_outdated |= self.tracker.record_poll(poll) or view_changed
+        if view_changed:
+            self._differing_data.forget_rebuilt(view)
         if in_doubt:
             return
         if self.current is None:
@@ -64,7 +79,9 @@ class HealthMonitor:
     def refresh(self, view: ClusterView) -> ClusterHealth:
         """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health."""
         before = self.current
-        health = with_injected_causes(self.tracker.assess(view), self.faults_in_effect())
+        faults = self.faults_in_effect()
+        health = self._differing_data.applied_to(with_injected_causes(self.tracker.assess(view), faults))
+        health = self._repeated_errors.applied_to(health, view, has_faults=bool(faults))
         self.current = health
         self._is_outdated = False
         old = {finding.key: finding for finding in before.findings} if before is not None else {}

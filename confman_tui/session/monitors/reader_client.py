@@ -15,8 +15,8 @@ import msgspec
 
 from confman_tui.checks.observed import ProcessGaps
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.node_logs import PolledLeader
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.node_logs import LoggedError, PolledLeader
+from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, StartChild
 from confman_tui.core.clock import Clock
@@ -39,6 +39,8 @@ class ReaderClient:
         """Without ``saves_lines``, those two events have no line's text: only `UnsavedLinesRead` has."""
         self.on_sources: Callable[[SourcesRead], None] = lambda read: None
         self.on_failure: Callable[[], None] = lambda: None
+        self.on_errors: Callable[[Sequence[LoggedError], bool], None] = lambda errors, may_quote: None
+        """Also gets whether their text may be printed and saved."""
         self.was_started = False
         self._emit = emit
         self._clock = clock
@@ -109,7 +111,8 @@ class ReaderClient:
         if view.known_membership is not self._names_from[0] or aliases != self._names_from[1]:
             self._names_from = (view.known_membership, dict(aliases))
             names = _names_in_logs(view.membership, aliases)
-        self.update(names=names, leader=PolledLeader(view.leader, view.term), responding=view.responding)
+        running = (*view.responding, *(node.node for node in view.nodes if node.state is NodeState.SERVER_ERROR))
+        self.update(names=names, leader=PolledLeader(view.leader, view.term), responding=running)
 
     def request_reading(self) -> None:
         """Take a reading now, and the next ones at whole seconds from now."""
@@ -144,7 +147,9 @@ class ReaderClient:
         else:
             self._emit(NodesSampled(reading.at, reading.usage))
             if reading.lines or reading.skipped_lines:
-                self._emit(UnsavedLinesRead(reading.lines, reading.skipped_lines))
+                self._emit(UnsavedLinesRead(reading.lines, reading.skipped_lines, errors=reading.errors))
+        if reading.errors:
+            self.on_errors(reading.errors, self._saves_lines)
         if reading.request == self._request:
             self._request_done.set()
 

@@ -120,6 +120,7 @@ class RunFaults:
             missed_events=self._missed_events,
             without_writes_s=self._without_writes_s,
             unresponsive=self.unresponsive_nodes,
+            returning_errors=self.nodes_returning_errors,
         )
 
     def unexplained_down_nodes(self) -> dict[str, str]:
@@ -134,6 +135,10 @@ class RunFaults:
     @property
     def unresponsive_nodes(self) -> list[str]:
         return [node.node for node in self._injector.log.view.nodes if node.state is NodeState.SILENT]
+
+    @property
+    def nodes_returning_errors(self) -> list[str]:
+        return [node.node for node in self._injector.log.view.nodes if node.state is NodeState.SERVER_ERROR]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """Return the requested and missed faults in time order. ``began`` is the run's start if no user started."""

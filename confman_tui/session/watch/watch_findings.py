@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import msgspec
 
-from confman_tui.checks.end_state import NodeOutOfService
+from confman_tui.checks.end_state import NOT_SERVING, NodeOutOfService
+from confman_tui.checks.node_errors import repeated_errors_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.restarts import restarts_finding
 from confman_tui.cluster.health.model import CONTRADICTIONS, HealthFinding, Problem, Severity
@@ -58,6 +59,8 @@ def health_findings(
     ]
     gaps = unobserved_finding(unexplained, now - (watched.started_at or now))
     yield from _problem_findings(watched.findings_besides_restarts, has_gaps=gaps is not None)
+    if (errors := repeated_errors_finding(watched.health)) is not None:
+        yield replace(errors, check="")
     if (leaderless := time_without_leader(watched, usual_election_s)) is not None:
         yield Finding.of_statement(EXIT_OK, leaderless)
     if gaps is not None:
@@ -85,7 +88,8 @@ def _is_warning(finding: HealthFinding) -> bool:
 
 
 def _quote(seen: SeenFinding) -> Quote:
-    return Quote(seen.text_at_end, Reason(seen.finding.kind.label))
+    is_of_erring_member = seen.finding.kind is Problem.MEMBER_DOWN and seen.finding.returns_errors
+    return Quote(seen.text_at_end, NOT_SERVING if is_of_erring_member else Reason(seen.finding.kind.label))
 
 
 def _absences(timeline: RunTimeline) -> Iterator[NodeOutOfService]:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.states import FactKind
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.session.events import (
     ClusterRestarted,
@@ -36,7 +37,8 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
             yield _json_line(at, "watching", nodes=list(nodes))
         case FactObserved(fact):
             change = {"node": fact.node, "term": fact.term, "detail": fact.detail}
-            yield _json_line(fact.at, str(fact.kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
+            kind = FactKind.NODE_WRONG if fact.kind is FactKind.SERVER_ERROR else fact.kind
+            yield _json_line(fact.at, str(kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
         case (
             ElectionMeasured(election)
             | ElectionEventsAdded(election, changes_explanation=True)

@@ -80,7 +80,7 @@ class WatchSession(Session):
         is_assumed = self.cluster.found.assumed
         while is_assumed and not monitor.view_machine.has_status:
             await asyncio.sleep(_IDENTIFY_EVERY_S)
-            if any(node.state is NodeState.NOT_CONFMAN for node in monitor.view.nodes):
+            if any(node.state in (NodeState.NOT_CONFMAN, NodeState.SERVER_ERROR) for node in monitor.view.nodes):
                 with suppress(ClusterError, UsageError):
                     if not (await find_cluster(self.settings)).assumed:
                         return

@@ -15,7 +15,7 @@ from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.elections.election import Election
 from confman_tui.load.metrics.generator_use import gauges_of
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -127,7 +127,7 @@ class TimelineWriter:
             **_open_loop_cells(sample),
         }
         if view is not None:
-            states = {f"state {node_display_name(node.node)}": node.state for node in view.nodes}
+            states = {f"state {node_display_name(node.node)}": _state_cell(node.state) for node in view.nodes}
             cells.update(states, leader=view.leader, term=view.term)
         gauges = gauges_of(sample, generator)
         cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR_COLUMNS})
@@ -186,6 +186,11 @@ def _node_cells(readings: NodeReadings) -> Iterator[tuple[str, object]]:
                 yield f"{metric.column}_{'max' if value.p99_ms is None else 'p99'}_ms", f"{value.peak_ms:.2f}"
         elif value is not None:
             yield metric.column, f"{value:.3f}" if metric.source is MetricSource.CPU else value
+
+
+def _state_cell(state: NodeState) -> str:
+    """Keep to the values that the column has always had."""
+    return NodeState.WRONG if state is NodeState.SERVER_ERROR else state
 
 
 def _open_loop_cells(sample: SecondSample) -> dict[str, object]:

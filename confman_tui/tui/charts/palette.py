@@ -25,6 +25,7 @@ STATE_GLYPHS: dict[NodeState, str] = {
     NodeState.WRONG: "!",
     NodeState.THROTTLED: "≤",
     NodeState.DENIED: "⌀",
+    NodeState.SERVER_ERROR: "E",
 }
 
 LANE_GLYPHS: dict[NodeState, str] = {
@@ -45,6 +46,7 @@ LANE_GLYPHS: dict[NodeState, str] = {
     NodeState.WRONG: "!",
     NodeState.THROTTLED: "≤",
     NodeState.DENIED: "⌀",
+    NodeState.SERVER_ERROR: "E",
 }
 """The character that draws each state in a node's row (lane) of the cluster timeline."""
 

@@ -126,7 +126,8 @@ class NodePage:
         for finding in self._state.health.findings:
             if _concerns(finding, member):
                 style = self._theme.tone(SEVERITY_TONES[finding.severity])
-                yield from self._wrapped(f"▲ {finding.shown_text}. {finding.advice}", style)
+                shown = self._state.own_logs.with_message(finding, self._node)
+                yield from self._wrapped(f"▲ {shown.shown_text.removesuffix('.')}. {shown.advice}", style)
 
     def _why_no_requests(self) -> Iterator[Content]:
         if any(self._values.requests()):

@@ -187,7 +187,9 @@ _ELECTION_STEP_FACTS = frozenset(
         FactKind.FOLLOWS_DEAD_LEADER,
     }
 )
-_NODE_FACTS = frozenset({FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG, FactKind.NODE_BACK})
+_NODE_FACTS = frozenset(
+    {FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG, FactKind.SERVER_ERROR, FactKind.NODE_BACK}
+)
 _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 """Lines up to this many seconds before an election's start, or after its end, can be its steps."""
 

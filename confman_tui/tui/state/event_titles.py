@@ -102,6 +102,8 @@ def _health_titles(event: events.HealthChanged, words: Phrasing) -> Titles:
 
 
 def _problem_text(finding: HealthFinding) -> str:
+    if finding.returns_errors:
+        return "error responses"
     return _PROBLEM_TITLES.get(finding.kind) or finding.kind.label
 
 

@@ -5,7 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.node_logs import LogSource
+from msgspec import structs
+
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
+from confman_tui.cluster.health.findings.of_members import ErrorRepeats
+from confman_tui.cluster.node_logs import LoggedError, LogSource
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, EventSource, LoggedEvent, UnusualLine
@@ -25,6 +29,23 @@ class OwnLogsState:
     """The latest events with their lines, which the elections lack."""
     unsaved_lines: tuple[UnusualLine, ...] = ()
     """The latest new messages with their text, which the diagnoses lack."""
+    unsaved_errors: tuple[LoggedError, ...] = ()
+    """The latest errors with their text, which the health findings lack."""
+
+    def with_errors(self, errors: Sequence[LoggedError]) -> OwnLogsState:
+        if not errors:
+            return self
+        by_pattern = {(error.node, error.pattern): error for error in (*self.unsaved_errors, *errors)}
+        latest = sorted(by_pattern.values(), key=lambda error: error.last_at)
+        return replace(self, unsaved_errors=tuple(latest[-MAX_EVENT_LINES:]))
+
+    def with_message(self, finding: HealthFinding, node: str) -> HealthFinding:
+        """Return a finding on this node with the text of its error, only for the dashboard."""
+        if isinstance(finding, ErrorRepeats):
+            for error in self.unsaved_errors:
+                if (error.node, error.pattern) == (node, finding.pattern):
+                    return structs.replace(finding, message=error.text)
+        return finding
 
     def with_unsaved(self, events: Sequence[LoggedEvent], lines: Sequence[UnusualLine] = ()) -> OwnLogsState:
         if not (events or lines):

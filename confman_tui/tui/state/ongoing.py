@@ -11,6 +11,7 @@ from confman_tui.tui.state.ui_state import UiState
 _STATE_BY_FACT = {
     FactKind.NODE_DOWN: NodeState.REFUSED,
     FactKind.NOT_ANSWERING: NodeState.SILENT,
+    FactKind.SERVER_ERROR: NodeState.SERVER_ERROR,
     FactKind.STALE_LEADER: NodeState.STALE_LEADER,
     FactKind.FOLLOWS_DEAD_LEADER: NodeState.FOLLOWER_OF_DEAD,
 }

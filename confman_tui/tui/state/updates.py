@@ -184,7 +184,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
         state.node_log.extend(event.lines)
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, UnsavedLinesRead):
-        state.own_logs = state.own_logs.with_unsaved(event.events, event.new_lines)
+        state.own_logs = state.own_logs.with_unsaved(event.events, event.new_lines).with_errors(event.errors)
         state.node_log.extend(event.lines)
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, StreamsSampled | MetricsScraped):

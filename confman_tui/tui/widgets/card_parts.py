@@ -102,6 +102,8 @@ def _failure_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Par
     if since is not None:
         duration = numbers.short_seconds(frame.now - since)
         parts.append(Part(f"no response for {duration}" if is_silent else f"for {duration}", theme.state(view.state)))
+    if _repeats_error(frame, view.node):
+        parts.append(_repeated_error_part(theme))
     if view.term is not None:
         term = f"term {view.term}"
         parts.append(Part(f"last seen in {term}", theme.dim, rank=PartRank.SUPPORTING, short=term))
@@ -124,11 +126,15 @@ def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
         alarms.append(member.evidence.conflict.label)
     if Problem.MEMBER_STALLED in problems:
         alarms.append("stalled")
+    if Problem.DATA_DIFFERS in problems:
+        alarms.append("data differs")
     if member.evidence.cut_from:
         alarms.append(f"cut from {', '.join(member.evidence.cut_from)}")
     parts = [Part(alarm, f"bold {theme.alarm}") for alarm in alarms]
     if member.evidence.catching_up:
         parts.append(Part("catching up", theme.warn))
+    if _repeats_error(frame, node):
+        parts.append(_repeated_error_part(theme))
     readings = {
         Problem.LAG: "" if member.lag_entries is None else f"lag {member.lag_entries:,}",
         Problem.QUOTA: "" if member.db_bytes is None else f"db {format_size(member.db_bytes)}",
@@ -143,6 +149,17 @@ def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     if Problem.SLOW_FSYNC in problems:
         parts.append(Part("▲ slow fsync", theme.warn, short="▲ fsync", short_rank=PartRank.SECONDARY))
     return parts
+
+
+def _repeated_error_part(theme: ThemeStyles) -> Part:
+    return Part("▲ repeats an error", theme.warn, short="▲ errors", short_rank=PartRank.SECONDARY)
+
+
+def _repeats_error(frame: Frame, node: str) -> bool:
+    health = frame.state.health
+    if health is None or (member := health.member(node)) is None:
+        return False
+    return any(finding.kind is Problem.REPEATED_ERROR and finding.member == member.name for finding in health.findings)
 
 
 def ping_text(view: NodeView) -> str:

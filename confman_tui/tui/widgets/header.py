@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
+from confman_tui.cluster.states import ONLY_ERRORS
 from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.tables.health_tables import failure_tolerance_text, health_tone, health_word
 from confman_tui.tui.colours import ThemeStyles
@@ -74,6 +75,8 @@ def _health_parts(health: ClusterHealth | None, theme: ThemeStyles) -> list[Part
     word, style = f"{glyph} {health_word(health)}", theme.tone(health_tone(health))
     if health.state is Health.UNAVAILABLE:
         return [Part(word, style)]
+    if any(finding.kind is Problem.DATA_DIFFERS for finding in health.findings):
+        word += " (data differs)"
     return [Part(f"{word}, {failure_tolerance_text(health)}", style, short=word, short_rank=PartRank.DETAIL)]
 
 
@@ -83,6 +86,8 @@ def _unavailable_badge(health: ClusterHealth | None, theme: ThemeStyles) -> Part
     if health is None or health.state is not Health.UNAVAILABLE or health.findings[0].kind in leaderless:
         return None
     if (kind := health.findings[0].kind) is Problem.UNREACHABLE:
+        if health.findings[0].returns_errors:
+            return Part(f" ✕ {ONLY_ERRORS} ", theme.badge(theme.alarm), short=" ✕ only errors ")
         return Part(" ✕ unreachable from here ", theme.badge(theme.alarm), short=" ✕ unreachable ")
     if kind is not Problem.ALARM:
         return Part(f" ✕ {kind.label.upper()} ", theme.badge(theme.alarm))

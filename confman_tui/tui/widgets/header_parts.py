@@ -9,6 +9,7 @@ from confman_tui.cluster.downtime.part_lists import main_reason
 from confman_tui.cluster.states import (
     ALARMING_STATES,
     NO_NODE_RESPONDS,
+    ONLY_ERRORS,
     STATE_TEXT,
     UNREACHABLE_STATES,
     ClusterView,
@@ -65,7 +66,9 @@ _PROGRESS_UNITS = {
     Phase.WAITING: "s",
 }
 
-_UNREACHABLE = "unreachable from here"
+
+def _why_nothing_is_known(view: ClusterView) -> str:
+    return ONLY_ERRORS if view.has_only_errors else "unreachable from here"
 
 
 def _badge(text: str, color: str, theme: ThemeStyles, *, short: str = "") -> Part:
@@ -133,7 +136,7 @@ def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Par
     if view.is_away:
         return _badge(f"▲ {NO_NODE_RESPONDS}", theme.warn, theme)
     if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
-        return _badge(f"▲ leader unknown: {_UNREACHABLE}", theme.warn, theme, short="▲ leader unknown")
+        return _badge(f"▲ leader unknown: {_why_nothing_is_known(view)}", theme.warn, theme, short="▲ leader unknown")
     if unlisted := _why_leader_is_unknown(view, state):
         return _badge(f"▲ {unlisted}", theme.warn, theme, short="▲ leader not listed")
     if view.leader is None:
@@ -174,7 +177,7 @@ def leader_status(state: UiState, theme: ThemeStyles) -> Part:
     if view.is_away:
         return _leader_part("leader unknown", theme.warn)
     if view.blindness is not None and not view.member_lacks_leader:
-        return _leader_part(f"leader unknown: {_UNREACHABLE}", theme.warn, short="leader unknown")
+        return _leader_part(f"leader unknown: {_why_nothing_is_known(view)}", theme.warn, short="leader unknown")
     if unlisted := _why_leader_is_unknown(view, state):
         return _leader_part(unlisted, f"bold {theme.warn}", short="leader not listed")
     reason = no_leader_reason(view, state)

@@ -61,6 +61,9 @@ class Problem(StrEnum):
     """The cluster has fewer voters than it is configured to have, or than it had before."""
     NOT_CHECKED = "not_checked"
     """The check that the finding's topic names could not be made."""
+    REPEATED_ERROR = "repeated_error"
+    DATA_DIFFERS = "data_differs"
+    """A run's check has found other data on a member. Unlike `DATA_DIVERGED`, it lets the next run check again."""
 
     @property
     def label(self) -> str:
@@ -109,6 +112,8 @@ class HealthFinding(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     """The alarm, certificate or check that it is about."""
     timed_out: bool = False
     """Whether a member that counts as down only timed out."""
+    returns_errors: bool = False
+    """Whether a member that counts as down responds, but with an error."""
     system_advice: str = ""
     """Replaces the usual advice."""
     injected_fault: str = ""
@@ -125,6 +130,12 @@ class HealthFinding(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     def key(self) -> tuple[object, ...]:
         """The finding's identity over time, while its numbers change."""
         return self.kind, self.severity, self.about
+
+    @property
+    def label(self) -> str:
+        """The problem in a few words, for people."""
+        is_of_member = self.kind is Problem.MEMBER_DOWN
+        return "responding with an error" if is_of_member and self.returns_errors else self.kind.label
 
     @property
     def member(self) -> str | None:

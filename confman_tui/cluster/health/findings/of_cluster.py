@@ -6,7 +6,7 @@ import msgspec
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem, Severity
 from confman_tui.cluster.health.findings.of_members import MemberRefusesConnections
-from confman_tui.cluster.states import NO_NODE_RESPONDS
+from confman_tui.cluster.states import NO_NODE_RESPONDS, ONLY_ERRORS
 
 
 class CriticalFinding(HealthFinding, frozen=True, kw_only=True):
@@ -30,6 +30,14 @@ class NoNodeResponds(ClusterUnreachable, frozen=True):
         return words.tense(NO_NODE_RESPONDS, "no node responded")
 
 
+class OnlyErrorResponses(ClusterUnreachable, frozen=True, kw_only=True):
+    usual_advice = "Read the members' logs, and those of any proxy on the way."
+    returns_errors: bool = True
+
+    def sentence(self, words: Phrasing) -> str:
+        return words.tense(ONLY_ERRORS, "the cluster responded only with errors")
+
+
 class QuorumFinding(CriticalFinding, frozen=True, kw_only=True):
     usual_advice = "Bring the members back. If they are permanently lost, restore the cluster from a snapshot."
     kind: Problem = Problem.NO_QUORUM
@@ -38,6 +46,8 @@ class QuorumFinding(CriticalFinding, frozen=True, kw_only=True):
 
     def _down_text(self, noun: str, words: Phrasing) -> str:
         state = "not responding" if self.timed_out and words.tells_timeouts else "down"
+        if self.returns_errors:
+            state = "out of service"
         return f"{self.down} of {self.total} {noun} {state}"
 
 

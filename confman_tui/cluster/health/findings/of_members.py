@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem, Severity
 from confman_tui.core.sizes import format_size
 
 
@@ -13,7 +13,10 @@ class MemberDown(HealthFinding, frozen=True, kw_only=True):
     still_leads: bool = False
 
     def predicate(self, words: Phrasing) -> str:
-        if self.still_leads:
+        if self.returns_errors:
+            leads = words.tense("still leads, but ", "still led, but ") if self.still_leads else ""
+            state = f"{leads}{words.tense('responds', 'responded')} with an error"
+        elif self.still_leads:
             state = words.tense("still leads, but we can't reach it", "still led, but we couldn't reach it")
         else:
             state = f"{words.is_} {'unresponsive' if self.timed_out and words.tells_timeouts else 'down'}"
@@ -124,6 +127,36 @@ class SlowFsync(HealthFinding, frozen=True, kw_only=True):
     def sentence(self, words: Phrasing) -> str:
         measured = f"{self.p99_ms:.1f} ms{fsync_period_text(self.period_s)} (should be under {self.limit_ms:g} ms)"
         return f"{words.names(self.members)}'s WAL fsync p99 {words.is_} {measured}"
+
+
+class ErrorRepeats(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "Read its log from where the error first appears."
+    kind: Problem = Problem.REPEATED_ERROR
+    severity: Severity = Severity.WARNING
+    level: str
+    count: int
+    seconds: float
+    pattern: int = 0
+    """See `LoggedError.pattern`."""
+    message: str = ""
+    """Empty if the node's lines may be neither printed nor saved."""
+
+    def predicate(self, words: Phrasing) -> str:
+        return repeated_error_text(self.level, self.count, self.seconds, self.message)
+
+
+def repeated_error_text(level: str, count: int, seconds: float, message: str) -> str:
+    """Return what follows the node's name."""
+    text = f"logged the same {level} line {count:,} times in {seconds:.0f} s"
+    return f"{text}: {message}" if message else f"{text} (--logs save shows its text)"
+
+
+class DataDiffers(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "Run a scenario that writes to check it again, or rebuild the member with an empty data directory."
+    kind: Problem = Problem.DATA_DIFFERS
+
+    def sentence(self, words: Phrasing) -> str:
+        return f"the data of {words.names(self.members)} differed from the others' when it was last checked"
 
 
 def fsync_period_text(period_s: float | None) -> str:

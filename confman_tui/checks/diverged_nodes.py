@@ -1,0 +1,26 @@
+"""What a run's checks say about each node's own copy of the data."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from confman_tui.checks.claim import ClaimDiverged
+from confman_tui.checks.counters import SwapsCounted
+from confman_tui.history.finding import Finding
+from confman_tui.history.write_verdict import Verification
+
+
+def nodes_found_to_differ(verification: Verification | None, findings: Iterable[Finding]) -> set[str]:
+    nodes = set(() if verification is None else verification.diverged_nodes)
+    for finding in findings:
+        for statement in finding.statements:
+            if statement.kind in (ClaimDiverged.kind, SwapsCounted.kind):
+                nodes.update(statement.nodes)
+    return nodes
+
+
+def nodes_found_right(verification: Verification | None, nodes: Iterable[str]) -> set[str]:
+    """Return those of the ``nodes`` whose own copy was read by a check that passed."""
+    if verification is None or not verification.passed or verification.own_copies is False:
+        return set()
+    return set(nodes).difference(unread.node for unread in verification.without)
