@@ -14,6 +14,7 @@ import ssl
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from http import HTTPStatus
 from math import ceil, inf
 
 import httpx
@@ -58,8 +59,8 @@ def _failed_poll(node: str, sent: float, received: float, http_status: int, body
         kind = PollKind(error.refusal)
     elif error.foreign and is_proxy_error(http_status, body):
         kind = PollKind.RESET
-    elif http_status >= 500 and (error.foreign or error.generic):
-        kind = PollKind.SERVER_ERROR
+    elif http_status >= 500 and (error.foreign or http_status != HTTPStatus.SERVICE_UNAVAILABLE):
+        kind = PollKind.SERVER_ERROR  # a 503 in the system's format is a status with impossible values
     else:
         kind = PollKind.NOT_CONFMAN if error.foreign else PollKind.WRONG
     return Poll(node, sent, received, kind, detail=str(error), failed_with=http_status)

@@ -113,6 +113,7 @@ def test_an_error_counts_once_it_has_recurred_for_ten_seconds_and_while_it_does(
         ('{"level":"error","ts":"2026-12-31T07:22:48.3{0}Z","msg":"page is missing","took":"1m{0}s"}', True),
         ('{"@level":"error","@message":"page {0} is missing","@timestamp":"2026-12-31T07:22:48.3Z"}', True),
         ("2026/12/31 07:22:{0} [ERR] raft: page is missing", True),
+        ("2026-12-31 07:28:12,9{0} ERROR confman_tui.demo.storage.snapshot: no snapshot could be written", True),
         ("2026-12-31T07:22:48.304Z [WARN]  storage: page {0} is missing", False),
         ('{"level":"warn","msg":"page is missing","error":"ERROR {0}"}', False),
     ],
