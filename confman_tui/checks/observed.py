@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import inf
 from typing import NamedTuple
 
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.errors import Reason
-from confman_tui.core.periods import Period
+from confman_tui.core.periods import Period, covered_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 
@@ -54,7 +55,9 @@ def unobserved_finding(
     ]
     if not (gaps := [interval for interval in intervals if not interval.node]):
         return Finding.of_check(CHECK, FindingStatus.WARNING, *parts) if parts else None
-    seconds = sum(gap.seconds for gap in gaps)
+    # the polls and the load may have stood still together
+    seconds = covered_s([(gap.start, gap.end or gap.start) for gap in gaps], -inf, inf)
+    seconds += sum(gap.asleep_s for gap in gaps)
     total_s = duration_s + sum(gap.asleep_s for gap in gaps)
     causes = "; ".join(dict.fromkeys(gap.cause_text for gap in gaps))
     was_starved = all(gap.stalled_by for gap in gaps)

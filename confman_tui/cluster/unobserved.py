@@ -34,17 +34,20 @@ class Blindness(StrEnum):
 
 
 class FailedProcess(StrEnum):
-    """Which of our child processes is known to have caused a time of `Blindness.NOT_POLLED`."""
+    """Which of our processes is known to have caused a time of `Blindness.NOT_POLLED`."""
 
     NONE = ""
     OBSERVER = "observer"
     RELAY = "relay"
     """The polls go on, but show only what we have done to the cluster."""
+    LOAD = "load"
+    """The process that makes the load, which may be the main one. The polls go on, so only a run's result has this."""
 
 
 _FAILED_PROCESS_TEXTS = {
     FailedProcess.OBSERVER: "the polling process had ended",
     FailedProcess.RELAY: "our relay between the nodes was suspended",
+    FailedProcess.LOAD: "our load generator stood still",
 }
 
 

@@ -10,6 +10,7 @@ import gevent
 from gevent.event import Event
 
 from confman_tui.core.clock import now
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.load.locust_support.locust_csv import CsvFiles
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import RunPlan
@@ -32,12 +33,16 @@ def ticks() -> Iterator[tuple[float, float]]:
 
 
 def wait_until(timeout_s: float, condition: Callable[[], bool]) -> bool:
-    """Wait until ``condition`` holds, yielding to gevent; return False on timeout."""
+    """Wait until ``condition`` holds, yielding to gevent; return False on timeout. Time in which this process stood
+    still does not count."""
     until = now() + timeout_s
     while not condition():
-        if now() >= until:
+        checked_at = now()
+        if checked_at >= until:
             return False
         gevent.sleep(0.005)
+        if (slept_s := now() - checked_at) >= MIN_UNOBSERVED_S:
+            until += slept_s
     return True
 
 

@@ -29,6 +29,7 @@ from confman_tui.load.metrics.cpu_wait import ThreadMoment
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
+from confman_tui.load.metrics.standstills import StandstillWatch
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model.outcome import RunOutcome
@@ -66,6 +67,7 @@ class Run(BaseRun):
     """A load run in this process. Call `execute` once, in a greenlet, and other methods on the same thread."""
 
     _recorder: Recorder
+    _standstills: StandstillWatch
     _totals: RunTotals
     _window: MeasuredWindow
 
@@ -199,6 +201,7 @@ class Run(BaseRun):
         """Let the users send, and return the greenlets that take the samples."""
         self._window = self._plan.window_from(started)
         self._recorder = Recorder(started, warmup_s=self._plan.warmup_s)
+        self._standstills = StandstillWatch(started)
         self._context.begin(self._window, first_due_after_s)
         self._user_count = self._runner.user_count
         self.began = started
@@ -261,6 +264,8 @@ class Run(BaseRun):
         """End the current second, and return its request counts, CPU use and lag."""
         counts = self._recorder.close_second(end.at, self._context, users=self._user_count, hub_lag_s=self._lag_s)
         end.measure(counts, since=self._second_began)
+        standstills = self._standstills.take(end.at)
+        counts.standstills = standstills if self._user_count else []
         self._second_began = end
         self._lag_s = 0.0
         return counts
@@ -280,6 +285,7 @@ class Run(BaseRun):
         """At each tick, note the event-loop lag, flush the history's write queue, and report stalled requests."""
         for at, lag_s in ticks():
             self._lag_s = max(self._lag_s, lag_s)
+            self._standstills.note_running(at)
             if not self._context.stopping:
                 self._apply_requested_users()
                 self._user_count = min(self._runner.user_count, self._max_user_count)

@@ -19,10 +19,12 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
-from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.cluster.unobserved import FailedProcess, Unobserved, own_stalls_among
 from confman_tui.core.errors import ExitReason
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.percentiles import ShownPercentiles
+from confman_tui.core.periods import covered_s
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
@@ -188,7 +190,8 @@ class ThresholdState(StrEnum):
     UNKNOWN = "unknown"
     """There was no data to check, which also fails the run."""
     INCONCLUSIVE = "inconclusive"
-    """The value is only a lower bound, and the limit lies above it; or no writes measured the downtime."""
+    """The value is only a lower bound, and the limit lies above it; no writes measured the downtime; or only a
+    standstill of the load has failed it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -349,6 +352,18 @@ class ScenarioResult(UsedParameters):
     def stall(self) -> ClientStall | None:
         """The longest time that a user went without a successful request, over all repeats; None without a stall."""
         return worst_stall((self.outcome, *self.repeats), is_lower_bound=self.has_unfinished_stall)
+
+    @property
+    def load_standstills(self) -> tuple[Unobserved, ...]:
+        """The intervals in which a process that makes the load stood still, or this machine slept."""
+        return tuple(gap for gap in self.unobserved if gap.failed_process is FailedProcess.LOAD or gap.asleep_s)
+
+    @property
+    def was_load_unobserved(self) -> bool:
+        """Whether the load stood still for all of the measured window, or all but a moment."""
+        outcome = self.outcome
+        still_s = covered_s(own_stalls_among(self.load_standstills), outcome.started, outcome.stopped_at)
+        return still_s > 0 and outcome.measured_s - still_s < MIN_UNOBSERVED_S
 
     @property
     def has_unfinished_stall(self) -> bool:

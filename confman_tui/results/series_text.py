@@ -17,6 +17,7 @@ from confman_tui.results.statistics.curve import (
     CurveShape,
     LinearFit,
     achieved_rate,
+    is_whole_step,
     knee_of,
     median_rps,
     shape_of,
@@ -26,6 +27,7 @@ from confman_tui.results.statistics.curve import (
 from confman_tui.results.statistics.noise import difference, relative_margin_text
 from confman_tui.results.statistics.repeats import median_of, repetitions_of, values_of
 from confman_tui.results.thresholds.objective import fell_behind
+from confman_tui.results.thresholds.observed import LOAD_STOOD_STILL
 
 
 def step_value_text(kind: SeriesKind, value: int) -> str:
@@ -51,7 +53,7 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
         shape = [metric for name in series.scenarios if (metric := _latency_slope_summary(series, name))]
     else:
         shape = [_knee_summary(series)]
-    return [*shape, *_failed_steps_summary(series)]
+    return [*shape, *_failed_steps_summary(series), *_standstills_summary(series)]
 
 
 def think_time_text(series: RunSeries) -> str:
@@ -73,9 +75,17 @@ def _failed_steps_summary(series: RunSeries) -> list[HeadlineMetric]:
     return [HeadlineMetric(HeadlineTopic.THROUGHPUT, f"requests failed at {where}")]
 
 
+def _standstills_summary(series: RunSeries) -> list[HeadlineMetric]:
+    left_out = [point for point in series.points if any(result.load_standstills for result in point.results)]
+    if not left_out:
+        return []
+    steps = name_list([step_value_text(series.kind, point.value) for point in left_out])
+    return [HeadlineMetric(HeadlineTopic.OTHER, f"left out because {LOAD_STOOD_STILL}: {steps}")]
+
+
 def _has_failed_requests(point: SeriesPoint) -> bool:
     """Return whether any repeat had failures, or ran to its end without any response."""
-    runs = (run for result in point.results for run in repetitions_of(result))
+    runs = (run for result in point.results if not result.load_standstills for run in repetitions_of(result))
     return any(run.failures or not (run.requests or run.stopped_early) for run in runs)
 
 
@@ -167,7 +177,7 @@ def insignificant_change_lines(series: RunSeries) -> list[str]:
 
 def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
     """Describe the highest rate that every repeat achieved without a failure, and what the next rate achieved."""
-    steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
+    steps = [(point.value, point.results[0]) for point in series.points if is_whole_step(point.results[0])]
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
     kept_up: list[str] = []
     for offered, result in steps:

@@ -59,6 +59,23 @@ def test_our_stall_is_taken_out_of_downtime_that_was_reported_already(stall, dow
     assert [window.seconds for window in stream.windows] == pytest.approx(downtimes_s, abs=0.05)
 
 
+@pytest.mark.parametrize(("others_write_from", "downtimes_s"), [(108, []), (105, [3]), (102, [6])])
+def test_a_standstill_of_the_load_is_downtime_only_where_others_failed_to_write(others_write_from, downtimes_s):
+    stream = WriteStream()
+    stream.started(102.01)
+    stream.failed(108, 102.01, NODE)
+    for at in (100 + step / 50 for step in range(500)):
+        if not 102 < at < 108:
+            stream.started(at)
+            stream.record_acknowledgements([(at + 0.001, at, at, NODE)])
+        elif at >= others_write_from:
+            stream.started(at)
+            stream.failed(at + 0.001, at, NODE)
+    stream.record.record_load_standstill((102, 108))
+    stream.drain(110)
+    assert [window.seconds for window in stream.windows] == pytest.approx(downtimes_s, abs=0.1)
+
+
 @pytest.mark.parametrize(("gaps", "latency_s", "silence_s"), [((), 4, 4.99), ([(102, 105)], None, 1)])
 def test_our_stall_is_no_latency_of_a_watch(gaps, latency_s, silence_s):
     times = WatchTimes(gaps)

@@ -166,8 +166,8 @@ def test_a_killed_child_is_in_the_verdict(tmp_path, module, exit_code, reason):
         (READER, 0, "memory and logs were not observed"),
         on_etcd(STREAMS, 0, "the watches were not observed"),
         on_etcd(RELAY, 0, "our relay between the nodes was suspended"),
-        (WORKER, 7, "invalid"),
-        (LOCUSTFILE_WORKER, 0, "the load's requests were not observed"),
+        (WORKER, 0, "our load generator stood still"),
+        (LOCUSTFILE_WORKER, 0, "our load generator stood still"),
     ],
 )
 def test_a_stopped_child_is_in_the_verdict_and_is_no_downtime(tmp_path, module, exit_code, reason):

@@ -15,6 +15,7 @@ from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.presentation.tables.series_table import text_bar
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import insignificant_change_lines, series_headline_texts, step_value_text
+from confman_tui.results.standstills import unobserved_load
 from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.session.running.series import _with_key_count_note
 from confman_tui.storage.files.series_files import save_series, series_document
@@ -54,6 +55,16 @@ def test_the_table_of_a_series_of_users():
 )
 def test_a_series_of_users_says_what_its_steps_show(rates, said):
     assert series_headline_texts(result_samples.user_series(rates)) == [said]
+
+
+def test_a_step_in_which_the_load_stood_still_makes_no_knee():
+    series = result_samples.user_series({1: 100, 10: 990, 20: 1950, 30: 900})
+    (last,) = series.points[-1].results
+    suspended = replace(last, unobserved=(unobserved_load((last.outcome.started, last.outcome.started + 6)),))
+    assert series_headline_texts(with_last_step(series, suspended)) == [
+        "no knee: throughput grew to 1,950 req/s at 20 users",
+        "left out because our load generator stood still: 30 users",
+    ]
 
 
 def with_last_step(series, *repeats):

@@ -8,7 +8,8 @@ A gap between acknowledgements is downtime if it exceeds both 300 ms and 3 times
 
 Without a leader, 300 ms are enough however slow the cluster usually is. Idle time is not downtime: a gap then begins at
 the next attempt or, if the leader was lost meanwhile, at the last poll that showed that leader.
-Nor is this program's own stall: only the rest of a gap counts, and is a lower bound.
+Nor is this program's own stall: only the rest of a gap counts, and is a lower bound. A standstill of the load is such a
+stall until another process attempts a write.
 """
 
 from __future__ import annotations
@@ -33,8 +34,11 @@ from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AttemptSummary
 from confman_tui.cluster.downtime.usual_writes import longest_normal_gap_s, usual_latency
 from confman_tui.cluster.downtime.write_record import IDLE_S, WriteRecord
 from confman_tui.cluster.downtime.write_window import WriteWindow
-from confman_tui.core.periods import covered_s
+from confman_tui.core.periods import Period, covered_s
 from confman_tui.core.silence import MIN_DOWNTIME_S
+
+_STANDSTILL_EDGE_S = 0.25
+"""A process may have sent a write this far inside its own standstill, which is dated by the ticks of a timer."""
 
 
 class Gap(msgspec.Struct, frozen=True):
@@ -168,12 +172,23 @@ class _GapAnalysis:
             start_bounds=bounds.start,
             end_bounds=bounds.end,
         )
-        if unobserved_s := covered_s(self._record.own_stalls, *(sum(edge) / 2 for edge in (bounds.start, bounds.end))):
+        edges = (sum(edge) / 2 for edge in (bounds.start, bounds.end))
+        if unobserved_s := covered_s(self._own_stalls(attempts), *edges):
             observed_s = max(0.0, bounds.likely_s - unobserved_s)
             end_bounds = (bounds.end[0] - unobserved_s, bounds.end[1] - unobserved_s)
             window = replace(window, likely_s=observed_s, end_bounds=end_bounds, unobserved_s=unobserved_s)
             is_downtime = is_downtime and observed_s > self._longest_normal_gap_s
         return Gap(window, is_downtime, acked_at)
+
+    def _own_stalls(self, attempts: Sequence[AttemptSummary]) -> list[Period]:
+        stalls = list(self._record.own_stalls)
+        for start, end in self._record.load_standstills:
+            sent_times = (attempt.first_at for attempt in attempts)
+            by_others = (at for at in sent_times if start + _STANDSTILL_EDGE_S < at < end - _STANDSTILL_EDGE_S)
+            observed_from = next(by_others, end)
+            if observed_from == end or observed_from - max(start, self._previous_ack) > self._longest_normal_gap_s:
+                stalls.append((start, observed_from))
+        return stalls
 
     def _bounds_without_leader(
         self, gap_start: GapStart, attempts: Sequence[AttemptSummary], ack: Ack
@@ -217,7 +232,7 @@ class _GapAnalysis:
             uncertainty_s=gap_start.latest - start,
             intended=sum(attempt.writes for attempt in attempts),
             end_bounds=None if is_open else (busy_until, busy_until),
-            unobserved_s=covered_s(self._record.own_stalls, start, until),
+            unobserved_s=covered_s(self._own_stalls(attempts), start, until),
         )
         next_ack_at = inf if self._ack is None else self._ack[0]
         is_downtime = until - start - window.unobserved_s > self._longest_normal_gap_s and has_evidence

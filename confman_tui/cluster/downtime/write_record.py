@@ -32,6 +32,8 @@ class WriteRecord:
         """The gaps that began earlier are no longer recorded in full."""
         self.own_stalls: list[Period] = []
         """When this program did not follow the cluster. Writes then fail or wait even if others are served."""
+        self.load_standstills: list[Period] = []
+        """When a process that makes the load stood still. Another one, or the probe, may have written meanwhile."""
         self._attempts = Slots[AttemptSummary]()
         """The ended writes, except those acknowledged within a slot's time: such a write can't have waited in a gap."""
         self._pauses = WritePauses()
@@ -45,6 +47,11 @@ class WriteRecord:
 
     def record_own_stall(self, period: Period) -> None:
         self.own_stalls = [stall for stall in (*self.own_stalls, period) if stall[1] > self.complete_since]
+        self._changed_since = min(self._changed_since, period[0])
+
+    def record_load_standstill(self, period: Period) -> None:
+        recent = [standstill for standstill in self.load_standstills if standstill[1] > self.complete_since]
+        self.load_standstills = [*recent, period]
         self._changed_since = min(self._changed_since, period[0])
 
     def record_starts(self, sent_times: Sequence[float]) -> None:

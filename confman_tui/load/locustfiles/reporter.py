@@ -9,7 +9,8 @@ from typing import Any
 from locust.runners import STATE_CLEANUP, STATE_STOPPED
 
 from confman_tui.core.clock import now
-from confman_tui.core.silence import STALL_THRESHOLD_S
+from confman_tui.core.periods import Period
+from confman_tui.core.silence import MIN_UNOBSERVED_S, STALL_THRESHOLD_S
 from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, TICK_S
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import (
@@ -24,6 +25,7 @@ from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.stalls import oldest_s
+from confman_tui.load.metrics.standstills import StandstillWatch
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_own_text
 
 
@@ -52,6 +54,7 @@ class Reporter:
         self.drop_unreported()
         self._meter.begin(started, warmup_s)
         self._cpu = WorkerCpu(self._name)
+        self._standstills = StandstillWatch(started)
 
     def load_end(self) -> LoadEnd:
         return self._meter.load_end(self._started)
@@ -66,6 +69,7 @@ class Reporter:
         """Measure how late the timer for the time ``due`` is, and send whatever is to be reported."""
         meter, at = self._meter, now()
         self._lag_s = max(self._lag_s, at - due)
+        self._standstills.note_running(at)
         meter.recorder.mark_reads(at)
         if meter.outage_text or oldest_s(meter.in_flight, at) > STALL_THRESHOLD_S:
             trouble, meter.outage_text = meter.outage_text or "a request is stalled", ""
@@ -106,6 +110,7 @@ class Reporter:
         second, stats = self._meter.close_second(at, self._users, self._lag_s)
         self._second_number, self._lag_s = number, 0.0
         self._cpu.measure(second)
+        second.standstills = self._standstills_under_load(at)
         second.shift_clock(self._clock_offset_s)
         self._report_errors()
         self._send(SecondReport(number, second, stats))
@@ -113,6 +118,19 @@ class Reporter:
         if (kind := self._meter.unclassified_type) and not self._remarked:
             self._remarked = True
             self._send(RemarkReport(f"requests of the type '{kind}' count as writes; report a read with the type READ"))
+
+    def _standstills_under_load(self, until: float) -> list[Period]:
+        """Leave out those before the first user or after the last request, as when a listener blocks."""
+        first_user_after_s = self.load_end().first_user_after_s
+        if first_user_after_s is None:
+            self._standstills.take(until)
+            return []
+        load_began = self._started + first_user_after_s
+        return [
+            (max(start, load_began), min(end, until))
+            for start, end in self._standstills.take(until)
+            if start == end or min(end, until) - max(start, load_began) >= MIN_UNOBSERVED_S
+        ]
 
     def _report_ignored_reset(self) -> None:
         if self.has_ignored_reset:

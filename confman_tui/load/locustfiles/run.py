@@ -225,6 +225,7 @@ class LocustfileRun(BaseRun):
             for message in worker.messages:
                 self._on_message(worker.name, message, emitter)
                 if isinstance(message, LocustfileFinished):
+                    emitter.leave(worker.name)
                     wait_until(_FINISHED_WORKER_EXIT_TIMEOUT_S, lambda: worker.process.poll() is not None)
                     return
             self._problems.append(f"{worker.name} ended during the run: {worker.describe_exit()}")
@@ -232,7 +233,7 @@ class LocustfileRun(BaseRun):
         except Exception as error:
             self._fail(error)
         finally:
-            emitter.leave(worker.name)
+            emitter.lose(worker.name)  # unless it has left
             self._stopping_workers.add(worker.name)
 
     def _on_message(self, worker: str, message: object, emitter: SampleEmitter) -> None:

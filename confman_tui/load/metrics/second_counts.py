@@ -166,6 +166,10 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """The share of this second that lies before a locustfile's first user."""
     stopped_at: Timestamp | None = None
     """The end of the measured window; None while the load goes on."""
+    standstills: Annotated[list[tuple[Timestamp, Timestamp]], Meta(max_length=100)] = []
+    """When a process with users stood still, as (start, end). It reports that once it runs again."""
+    lacks_worker: bool = False
+    """Whether this second was merged without the report of a worker that has users."""
     of_warmup: SecondCounts | None = None
     """The warm-up's requests that ended in this second, if any. No other field counts them."""
 
@@ -196,6 +200,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             whole.server_replies += part.server_replies
             whole.client_errors += part.client_errors
             whole.stalled += part.stalled
+            whole.standstills += part.standstills
+            whole.lacks_worker |= part.lacks_worker
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
         whole.start_up_share = min(part.start_up_share for part in parts)
@@ -228,6 +234,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         """Convert all times to a clock that is ``offset_s`` ahead."""
         self.start += offset_s
         self.end += offset_s
+        self.standstills = [(start + offset_s, end + offset_s) for start, end in self.standstills]
         self.server_replies = _shift_replies(self.server_replies, offset_s)
         self.client_errors = _shift_replies(self.client_errors, offset_s)
         if self.stopped_at is not None:

@@ -74,6 +74,8 @@ def sample_of(second: SecondCounts, *, is_warmup: bool) -> SecondSample:
         by_node=_node_samples(second, percentiles),
         start_up_share=second.start_up_share,
         stopped_at=second.stopped_at,
+        standstills=tuple(second.standstills),
+        lacks_worker=second.lacks_worker,
         stalled_count=len(set(second.stalled)),
     )
 

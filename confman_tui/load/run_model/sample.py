@@ -10,6 +10,7 @@ import msgspec
 
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.percentiles import MedianAndTail, ShownPercentiles
+from confman_tui.core.periods import Period
 from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.settings.workload import OperationKind
 
@@ -164,6 +165,10 @@ class SecondSample(ShownPercentiles):
     """The end of the measured window; None while the load goes on, or if saved by 0.9.0 or earlier."""
     without_warmup: SecondSample | None = field(default=None, compare=False, repr=False)
     """Set if requests of the warm-up ended in this second of the measured window. None after `compacted`."""
+    standstills: tuple[Period, ...] = ()
+    """When a process with users stood still, as far as that became known in this second. A sleep has no length."""
+    lacks_worker: bool = False
+    """Whether a worker with users has not reported this second in time, or was lost."""
 
     @property
     def measured(self) -> SecondSample:

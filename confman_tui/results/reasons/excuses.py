@@ -39,6 +39,12 @@ def _is_overload_of_a_trial(parent: object, part: object, finding: Finding) -> b
     )
 
 
+def _is_standstill_in_a_trial(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(part, ScenarioResult) and part.is_trial and part.load_standstills):
+        return False
+    return finding.word == Reason.THRESHOLD_INCONCLUSIVE
+
+
 def _is_fruitless_load_of_a_drill(parent: object, part: object, finding: Finding) -> bool:
     if not (isinstance(parent, DrillEnded) and isinstance(part, ScenarioResult)):
         return False
@@ -85,6 +91,7 @@ class Excuse(NamedTuple):
 
 EXCUSES = (
     Excuse("a capacity search overloads the cluster on purpose", _is_overload_of_a_trial, leaves_warning=False),
+    Excuse("a trial in which the load stood still is repeated", _is_standstill_in_a_trial, leaves_warning=False),
     Excuse("a drill's rounds tell whether writes succeeded", _is_fruitless_load_of_a_drill, leaves_warning=False),
     Excuse(
         "the repeats before a stop were measured",

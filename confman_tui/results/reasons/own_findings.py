@@ -68,7 +68,8 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
         word = Reason.STOPPED_IN_WARMUP if run.warmup_s else Reason.STOPPED_EARLY
         yield Finding.of_statement(EXIT_INCONCLUSIVE, NothingMeasured(stop=word))
     if fruitless := sum(repeat.requests == repeat.failures for repeat in repeats) - unmeasured:
-        yield Finding.of_statement(EXIT_NO_SUCCESS, NoSuccess(runs=fruitless, of=len(repeats)))
+        code = EXIT_INCONCLUSIVE if run.was_load_unobserved else EXIT_NO_SUCCESS
+        yield Finding.of_statement(code, NoSuccess(runs=fruitless, of=len(repeats)))
     yield from _threshold_findings(run, has_unmeasured_run=unmeasured > 0)
     if (bound := run.generator_bound) is not None:
         statement = GeneratorWasLimit(

@@ -95,7 +95,8 @@ def fit_line(xs: Sequence[float], ys: Sequence[float]) -> LinearFit | None:
 
 
 def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
-    """Return the steps that were completed, had successful requests, and were not limited by the load generator."""
+    """Return the steps that were completed and had successful requests, unless the load generator was at its limit or
+    stood still."""
     return tuple(
         point
         for point in series.points
@@ -104,7 +105,12 @@ def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
 
 
 def _is_usable(result: ScenarioResult) -> bool:
-    return not result.outcome.stopped_early and bool(median_of(result, "rps")) and result.generator_bound is None
+    return is_whole_step(result) and bool(median_of(result, "rps")) and result.generator_bound is None
+
+
+def is_whole_step(result: ScenarioResult) -> bool:
+    """Return whether the load ran from the step's start to its end."""
+    return not (result.outcome.stopped_early or result.load_standstills)
 
 
 def knee_of(series: RunSeries) -> SeriesPoint | None:

@@ -13,6 +13,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.unobserved import own_stalls_among
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
+from confman_tui.core.periods import covered_s
 from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
 from confman_tui.elections.write_downtime import unproven_downtime
@@ -154,7 +155,10 @@ def why_no_requests(threshold: Threshold, result: ScenarioResult) -> str:
 def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
     stall_s = result.outcome.client_stall_s if result.outcome.requests else None
     checked = check_value(threshold, stall_s, "client stall was not measured")
-    own_stall_s = sum(end - start for start, end in own_stalls_among(result.unobserved))
+    standstills = own_stalls_among(result.load_standstills)  # `observed` allows for these
+    own_stall_s = sum(
+        end - start - covered_s(standstills, start, end) for start, end in own_stalls_among(result.unobserved)
+    )
     if stall_s is not None and checked.failed and threshold.passes(max(0.0, stall_s - own_stall_s)):
         return replace(checked, state=ThresholdState.INCONCLUSIVE, why=lower_bounds.NOT_ALWAYS_OBSERVED)
     return as_lower_bound(threshold, checked, lower_bounds.of_client_stall(result))

@@ -11,6 +11,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.election import Election
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.standstills import Disturbance
 from confman_tui.results.thresholds.bounds import check_value, threshold_result
 from confman_tui.results.thresholds.evaluation import (
     check_against_result,
@@ -23,6 +24,7 @@ from confman_tui.results.thresholds.metrics import (
     MetricFamily,
     Selection,
 )
+from confman_tui.results.thresholds.observed import ObservedSeconds, as_inconclusive
 from confman_tui.results.thresholds.request_window import WINDOW_TOLERANCE_S, RequestWindow
 from confman_tui.results.thresholds.text import format_threshold_value
 
@@ -42,6 +44,8 @@ class _WindowTally(msgspec.Struct):
     """The end of the first failed window, in seconds from the run's start."""
     worst: float | None = None
     """The value of the window that was furthest in the failing direction."""
+    inconclusive: ThresholdOutcome | None = None
+    """The result of the first window that only a standstill of the load has failed."""
 
     def add(self, threshold: Threshold, value: float | None, at_s: float) -> None:
         self.checked += 1
@@ -80,11 +84,11 @@ class _ThresholdTracker(msgspec.Struct):
     with_timeouts: float | None = None
     """The highest latency that would have failed if the requests that timed out counted."""
 
-    def check_timeouts(self) -> None:
+    def check_timeouts(self, observed: ObservedSeconds) -> None:
         threshold = self.threshold
         if self.requests is None or threshold.measured_in is not Unit.MICROSECONDS:
             return
-        latency_us = self.requests.latency_with_timeouts(threshold.as_percentile)
+        latency_us = observed.requests_of(self.requests).latency_with_timeouts(threshold.as_percentile)
         if latency_us is not None and latency_us >= threshold.limit and not threshold.passes(latency_us):
             self.with_timeouts = max(self.with_timeouts or 0.0, latency_us)
 
@@ -104,6 +108,7 @@ class LiveThresholds:
             if threshold.definition.supports_windows:
                 by_window.setdefault((threshold.definition.selection, threshold.window_s), []).append(threshold)
         self._request_windows = {key: RequestWindow(*key, sharing) for key, sharing in by_window.items()}
+        self._observed = ObservedSeconds(self._request_windows.values())
         self._trackers: list[_ThresholdTracker] = []
         for threshold in thresholds:
             requests = self._request_windows.get((threshold.definition.selection, threshold.window_s))
@@ -119,7 +124,12 @@ class LiveThresholds:
         )
 
     def add_sample(
-        self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election], lacks_writes: bool = False
+        self,
+        sample: SecondSample,
+        outages: Sequence[float],
+        elections: Sequence[Election],
+        lacks_writes: bool = False,
+        disturbance: Disturbance | None = None,
     ) -> tuple[ThresholdOutcome, ...]:
         """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
         durations of write downtime so far in seconds, including an ongoing one. ``lacks_writes`` means that there was
@@ -130,6 +140,7 @@ class LiveThresholds:
         self._lacks_writes = lacks_writes
         self._max_send_delay_s = max(self._max_send_delay_s, sample.schedule_lag_s)
         self._longest_client_stall_s = max(self._longest_client_stall_s, sample.client_stall_s or 0.0)
+        self._observed.add(sample, disturbance)
         for window in self._request_windows.values():
             window.add(sample)
         moves_windows = sample.load_s >= WINDOW_TOLERANCE_S
@@ -161,7 +172,7 @@ class LiveThresholds:
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
         for tracker in self._trackers:
             if tracker.threshold.window_s is None:
-                tracker.check_timeouts()
+                tracker.check_timeouts(self._observed)
             elif self._is_last_window_unchecked:
                 tracker.latest_result = self._check_window(tracker)
         if self._is_last_window_unchecked:
@@ -180,6 +191,10 @@ class LiveThresholds:
             final = check_against_result(threshold, result)
         else:
             final = self._final_windowed_result(tracker)
+        if threshold.window_s is None:
+            final = self._observed.recheck(threshold, final, tracker.requests, result.elections)
+        if final.failed and not result.outcome.requests and result.was_load_unobserved:
+            final = as_inconclusive(final)
         if tracker.aborted is None:
             return (
                 replace(final, with_timeouts=tracker.with_timeouts) if final.state is ThresholdState.PASSED else final
@@ -195,9 +210,15 @@ class LiveThresholds:
         assert window is not None
         if not window.filled:
             return threshold_result(threshold, ThresholdState.PENDING)
-        value = threshold_value(threshold, window)
+        checked = self._observed.recheck(
+            threshold, check_value(threshold, threshold_value(threshold, window)), window, ()
+        )
+        if checked.state is ThresholdState.INCONCLUSIVE:
+            tracker.windows.inconclusive = tracker.windows.inconclusive or checked
+            return tracker.latest_result if tracker.windows.failed else checked
+        value = checked.value
         tracker.windows.add(threshold, value, self._seconds)
-        tracker.check_timeouts()
+        tracker.check_timeouts(self._observed)
         if tracker.windows.failed:
             why = tracker.windows.failure_text
             if value is not None:
@@ -212,6 +233,8 @@ class LiveThresholds:
         windows = tracker.windows
         if windows.failed:
             return threshold_result(threshold, ThresholdState.FAILED, windows.worst, windows.failure_text)
+        if windows.inconclusive is not None and not windows.without_data:
+            return windows.inconclusive
         if not windows.checked:
             return check_value(threshold, None, f"no window was full, the run lasted {self._seconds:.1f} s")
         if windows.without_data:
@@ -231,9 +254,12 @@ class LiveThresholds:
         may_miss_downtime = threshold.definition.family is MetricFamily.WRITE_DOWNTIME and self._lacks_writes
         if may_miss_downtime and (not outages or threshold.passes(value or 0.0)):
             return threshold_result(threshold, ThresholdState.PENDING)
+        # the downtime so far does not allow for a standstill that only this sample tells of
+        if threshold.definition.family is MetricFamily.WRITE_DOWNTIME and (sample.standstills or sample.lacks_worker):
+            return tracker.latest_result
         if value is None or not self._is_result_meaningful_yet(threshold, value):
             return threshold_result(threshold, ThresholdState.PENDING, value)
-        return check_value(threshold, value)
+        return self._observed.recheck(threshold, check_value(threshold, value), tracker.requests, elections)
 
     def _is_result_meaningful_yet(self, threshold: Threshold, value: float) -> bool:
         if threshold.aggregation in _MONOTONIC_AGGREGATIONS:

@@ -14,6 +14,7 @@ from confman_tui.results.model import ScenarioResult, ThresholdState, Unit
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import Threshold, parse
 from confman_tui.results.thresholds.metrics import MetricFamily, operation_kinds_of
+from confman_tui.results.thresholds.observed import LOAD_STOOD_STILL
 from confman_tui.results.thresholds.text import current_value_text, format_threshold_value, threshold_failure_text
 from confman_tui.settings.scenarios import Scenario
 
@@ -72,6 +73,8 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         rate = round(result.rate or 0)
         if result.faults or result.rate_changes:
             return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
+        if result.load_standstills and not _generator_was_busy(result):
+            return Trial(rate, TrialOutcome.VOID, LOAD_STOOD_STILL)
         if new_term or any(not one.stalled for one in result.elections):
             return with_machine_of(result, Trial(rate, TrialOutcome.ELECTION, "election"))
         if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
@@ -79,6 +82,8 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         return with_machine_of(result, self._classify_valid_trial(result, rate, step_s, idle_s))
 
     def _classify_valid_trial(self, result: ScenarioResult, rate: int, step_s: float, idle_s: float) -> Trial:
+        if result.load_standstills:  # a generator that is overloaded would do so again
+            return Trial(rate, TrialOutcome.GENERATOR)
         behind = fell_behind(result, step_s, idle_s)
         failed = [
             f"{parse(one.expression).aggregate_name} {current_value_text(one)}"

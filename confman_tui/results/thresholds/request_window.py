@@ -11,7 +11,8 @@ from typing import NamedTuple
 
 from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.metrics.histogram import LatencyCounts
-from confman_tui.load.run_model.sample import OperationSample, SecondSample
+from confman_tui.load.run_model.sample import MIN_RATE_SAMPLE_S, OperationSample, SecondSample
+from confman_tui.results.standstills import Disturbance
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import (
     NamedRequests,
@@ -33,6 +34,10 @@ class _Second(NamedTuple):
     """Without the requests of the warm-up."""
     served: int
     """All successes that ended while the load went on."""
+    disturbed_s: float | None = None
+    """The sample's length, if it is left out because of a standstill of the load."""
+    cut_off: int = 0
+    """The requests of the sample before that such a sample has ended."""
 
 
 class RequestWindow:
@@ -46,6 +51,7 @@ class RequestWindow:
         self.ok = 0
         self.failed = 0
         self.seconds = 0.0
+        self.disturbed_samples = 0
         self.filled = window_s is None
         """Whether the samples span the whole window."""
         self._selection = selection
@@ -58,6 +64,9 @@ class RequestWindow:
         self._window_latencies = _SlidingLatencyCounts()
         self._seconds_in_window: deque[_Second] = deque()
         self._served = 0
+        self._disturbed_s = 0.0
+        self._cut_off = 0
+        self._in_flight = 0
         self._timeouts = Counter[int]()
         self._latency_count = 0
         """May be less than `ok`: a locustfile may report requests without a latency."""
@@ -68,10 +77,28 @@ class RequestWindow:
     def rps(self) -> float | None:
         return self._served / self.seconds if self.seconds > 0 else None
 
-    def add(self, sample: SecondSample) -> None:
+    @property
+    def observed_s(self) -> float:
+        return self.seconds - self._disturbed_s
+
+    def observed_rps_range(self) -> tuple[float, float] | None:
+        """Return the throughput of the undisturbed samples, without and with the requests that were under way at their
+        ends. Return None if they are too short."""
+        if self.observed_s < MIN_RATE_SAMPLE_S:
+            return None
+        return self._served / self.observed_s, (self._served + self._cut_off + 1) / self.observed_s
+
+    def add(self, sample: SecondSample, disturbance: Disturbance | None = None) -> None:
+        """Of a sample with a ``disturbance``, only the successes' number and the unexplained failures count."""
         ended = self._selected(sample)
         own = ended if sample.without_warmup is None else self._selected(sample.without_warmup)
-        second = _Second(sample.load_start, own, ended.ok - ended.ok_after_window)
+        if disturbance is None:
+            second = _Second(sample.load_start, own, ended.ok - ended.ok_after_window)
+            self._in_flight = sample.in_flight
+        else:
+            own = OperationSample(own.ok, max(0, own.failed - disturbance.failures), **OperationSample.no_percentiles())
+            second = _Second(sample.load_start, own, 0, disturbed_s=sample.load_s, cut_off=self._in_flight)
+            self._in_flight = 0
         self._accumulate(second, 1)
         self.seconds += sample.load_s
         if self._window_s is not None:
@@ -103,6 +130,10 @@ class RequestWindow:
         part = second.own
         latencies = part.latencies
         self._served += sign * second.served
+        if second.disturbed_s is not None:
+            self.disturbed_samples += sign
+            self._disturbed_s += sign * second.disturbed_s
+            self._cut_off += sign * second.cut_off
         self._timeouts += Counter({waited_us: sign * count for waited_us, count in part.timeouts.items()})
         self.ok += sign * part.ok
         self.failed += sign * part.failed

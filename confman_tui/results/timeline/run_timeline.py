@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from copy import copy
 from dataclasses import replace
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from typing import TYPE_CHECKING
 
 from confman_tui.clients.shown_names import NodeNames
@@ -200,6 +200,11 @@ class RunTimeline:
         for node in event.nodes if event.counts else ():
             track = self._acknowledging.setdefault(node, Track())
             track.set(event.counts[0][0], True)
+            # After this program has stood still, one event covers all that time.
+            for earlier, later in pairwise([*(at for at, _ in event.counts), event.at]):
+                if later - earlier > _ACKNOWLEDGEMENT_HOLDS_S:
+                    track.set(earlier + _ACKNOWLEDGEMENT_HOLDS_S, False)
+                    track.set(later, True)
             track.set(event.at + _ACKNOWLEDGEMENT_HOLDS_S, False)
         before = self._ongoing_downtime
         self._ongoing_downtime = event.open_window

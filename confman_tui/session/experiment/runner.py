@@ -130,7 +130,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
                 await taker.take()
         finally:
             self._session = None
-        pause = watch.pause_on(taker.machine)
+        pause = watch.pause_on(taker.machine) or taker.standstill_of_load
         was_stopped = self._is_over
         is_valid = not self._has_changed(self._side) and pause is None
         reasons = taker.reasons(is_valid=is_valid)

@@ -12,7 +12,7 @@ from confman_tui.core.machine.file_systems import file_system_of
 from confman_tui.faults.control import DemoControl
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
-from confman_tui.results.comparison.experiment_model import Experiment, Measurement
+from confman_tui.results.comparison.experiment_model import Disturbance, Experiment, Measurement
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.metrics import BY_NAME, lower_bounds_in
 from confman_tui.results.model import DrillEnded, ScenarioResult
@@ -24,6 +24,7 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Sink
 from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.experiment.log_mentions import line_that_names
+from confman_tui.session.experiment.pause_watch import Pause
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.wording.finding_text import worded
@@ -71,6 +72,12 @@ class SampleTaker(FreshRun):
         """Return whether the run was of a locustfile that has done all its work."""
         is_locustfile = self.session.settings.scenario(result.catalogue_name).workload.locustfile
         return bool(is_locustfile) and not (result.aborted or troubles_of(result))
+
+    @property
+    def standstill_of_load(self) -> Pause | None:
+        """How long the load stood still, if it did. A worker can do so while this process runs."""
+        seconds = sum(gap.seconds for run in self.session.result.runs for gap in run.load_standstills)
+        return Pause(Disturbance.SUSPENDED, seconds, errors.Bottleneck.UNKNOWN) if seconds else None
 
     @property
     def is_measured(self) -> bool:

@@ -35,6 +35,7 @@ from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, sta
 from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation, run_queue_wait_s
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
@@ -477,7 +478,11 @@ class Monitor:
     async def _drain_forever(self) -> None:
         while True:
             wait_s = QUIET_RUN_DRAIN_INTERVAL_S if self._is_undisturbed_run() else DRAIN_INTERVAL_S
+            waited_from = self._clock()
             await sleep_or_until_set(wait_s, self._fast_polling_began)
+            if self._clock() - waited_from >= MIN_UNOBSERVED_S:
+                # We stood still. Until the load has told what it did meanwhile, that would look like downtime.
+                await asyncio.sleep(QUIET_RUN_DRAIN_INTERVAL_S)
             self._fast_polling_began.clear()
             self._report_unobserved(self.observation.record_relay(self._clock(), is_stopped=self.is_relay_stopped()))
             self.drain_writes()

@@ -42,7 +42,9 @@ class DowntimeReporter:
                 WritesAcknowledged(drained.counts, drained.at, self.ongoing, drained.retracted, acknowledging_nodes)
             )
         for window in drained.disproved:
-            unobserved_s = covered_s(self._recorder.stream.record.own_stalls, window.start, window.end or drained.at)
+            record = self._recorder.stream.record
+            stalls = (*record.own_stalls, *record.load_standstills)
+            unobserved_s = covered_s(stalls, window.start, window.end or drained.at)
             reported = replace(self._ended.pop(window.end, window), unobserved_s=unobserved_s)
             self._emit(WindowRevised(reported, is_downtime=False))
         for window in drained.revised:

@@ -9,6 +9,7 @@ from confman_tui.elections.election import Election
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
+from confman_tui.results.standstills import Disturbance
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
 from confman_tui.results.thresholds.text import threshold_failure_text
@@ -37,7 +38,9 @@ class ThresholdMonitor:
         if self._live_thresholds is not None:
             self._emit_state(self._live_thresholds, ())
 
-    def check_second(self, sample: SecondSample, elections: Sequence[Election], *, running: bool) -> None:
+    def check_second(
+        self, sample: SecondSample, elections: Sequence[Election], disturbance: Disturbance | None, *, running: bool
+    ) -> None:
         """Check one second's sample. ``running``: whether the run can still be aborted."""
         live = self._live_thresholds
         if live is None or sample.warmup:
@@ -49,7 +52,7 @@ class ThresholdMonitor:
         load_until = sample.stopped_at or sample.end
         downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, load_until, sample.end)
         lacks_writes = self._lacks_writes(self._warmup_ended_at, load_until)
-        broken = live.add_sample(sample, downtimes_s, elections, lacks_writes)
+        broken = live.add_sample(sample, downtimes_s, elections, lacks_writes, disturbance)
         if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)
         if running and (ends := live.take_aborting_result()) is not None:

@@ -285,7 +285,7 @@ def _round_to_3_digits(rate: float) -> int:
 
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     for reason in verdict_of(result).reasons:
-        is_undecided = reason.code and reason.word == Reason.THRESHOLD_INCONCLUSIVE
+        is_undecided = reason.code and reason.word == Reason.THRESHOLD_INCONCLUSIVE and not result.load_standstills
         if is_undecided or reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):
             return finding_text(reason.finding, NodeNames(result.node_names))
     if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_TRIALS_WITH_ELECTION:
@@ -293,4 +293,5 @@ def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     if result.outcome.stopped_early:
         return "" if result.aborted else result.note
     unknown = [one for one in result.thresholds if one.state is ThresholdState.UNKNOWN]
-    return threshold_failure_text(unknown[0]) if unknown and not result.outcome.failures else ""
+    is_explained = result.outcome.failures or result.load_standstills
+    return threshold_failure_text(unknown[0]) if unknown and not is_explained else ""

@@ -254,12 +254,9 @@ def _cluster_findings(
 def _observation_finding(cluster: ClusterConnection, run: ScenarioRun, history: RunHistory) -> Finding | None:
     period = (history.started, history.ended)
     of_streams = ProcessGaps(f"the {run.streams.kinds_text}", history.stream_gaps)
-    of_processes = [
-        cluster.node_reader.gaps_between(*period),
-        of_streams,
-        ProcessGaps("the load's requests", run.worker_stalls),
-    ]
-    return unobserved_finding(run.unobserved_between(*period), history.ended - history.started, of_processes)
+    of_processes = [cluster.node_reader.gaps_between(*period), of_streams]
+    intervals = run.standstills.added_to(run.unobserved_between(*period), *period)
+    return unobserved_finding(intervals, history.ended - history.started, of_processes)
 
 
 def _long_outage_finding(run: ScenarioRun, ended: float, usual_election_s: float) -> Finding | None:
@@ -281,7 +278,7 @@ def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement])
     if last is None:
         return end_state_finding(down, 0.0, members, unresponsive=run.faults.unresponsive_nodes)
     unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]
-    seconds = ended - last.start - sum(one.seconds - one.asleep_s for one in unpolled)
+    seconds = ended - last.start - max(last.unobserved_s, sum(one.seconds - one.asleep_s for one in unpolled))
     faulted = any(
         since < ended and not last.began_before(since) and last.start < until + AFTERMATH_S
         for since, until in run.faults.periods()

@@ -261,7 +261,8 @@ class _RoundRunner:
 
     def _have_writes_resumed_unobserved(self, cycle: FaultCycle) -> bool:
         """Return whether this program's own stall has hidden when writes were possible again."""
-        stall_ends = [end for _, end in self._writes.record.own_stalls if end > cycle.fault.at]
+        record = self._writes.record
+        stall_ends = [end for _, end in (*record.own_stalls, *record.load_standstills) if end > cycle.fault.at]
         if not stall_ends or (self._writes.last_processed_ack or 0.0) < max(stall_ends):
             return False
         election = self._host.election_of(cycle.fault)

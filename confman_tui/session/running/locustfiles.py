@@ -13,8 +13,8 @@ from weakref import WeakKeyDictionary
 
 from confman_tui.checks.failed_requests import election_periods, unexplained_failures
 from confman_tui.cluster.polling_mode import FAST_PROBE_INTERVAL_S
-from confman_tui.core.errors import UsageError
-from confman_tui.history.finding import Finding
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, UsageError
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.results.findings import locustfile_finding
@@ -91,12 +91,17 @@ def _announce_overrides(session: Session, file: LocustfileLoaded) -> None:
 
 def finding_on_locustfile(run: ScenarioRun, outcome: RunOutcome) -> Finding:
     """Check the run as Locust does, except that faults and elections excuse failed requests, and thresholds on failures
-    decide about those that they select. As in Locust, the warm-up counts."""
+    decide about those that they select. As in Locust, the warm-up counts. A run that fails only through a standstill of
+    the load is inconclusive."""
     if thresholds_cover_failures(run.thresholds, outcome):
         return locustfile_finding(outcome, excused=True)
     disturbances = (*run.faults.periods(), *election_periods(run.timeline.elections))
     failures = unexplained_failures(run.failures.of_locustfile, disturbances)
-    return locustfile_finding(outcome, failures, excused=bool(run.failures.of_locustfile) and not failures)
+    finding = locustfile_finding(outcome, failures, excused=bool(run.failures.of_locustfile) and not failures)
+    is_of_standstill = bool(failures) and all(failed in run.failures.after_standstill for failed in failures)
+    if is_of_standstill and finding.exit_code and not locustfile_finding(outcome, excused=True).exit_code:
+        return replace(finding, status=FindingStatus.INCONCLUSIVE, exit_code=EXIT_INCONCLUSIVE)
+    return finding
 
 
 def thresholds_cover_failures(thresholds: Iterable[Threshold], outcome: RunOutcome) -> bool:

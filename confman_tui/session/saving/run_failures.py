@@ -7,6 +7,7 @@ from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.results.standstills import Disturbance
 
 
 class RunFailures:
@@ -14,26 +15,34 @@ class RunFailures:
 
     def __init__(self, plan: RunPlan) -> None:
         self.of_cluster: list[FailedRequests] = []
-        """Without the warm-up. Refusals and errors of a plug-in are left out too: they have findings of their own."""
+        """Without the warm-up. Refusals, errors of a plug-in and what a standstill of the load explains are left out
+        too: they have findings of their own."""
         self.of_locustfile: list[FailedRequests] = []
         """All failed requests of a locustfile, whatever their cause and in the warm-up too."""
+        self.after_standstill: list[FailedRequests] = []
+        """Those of `of_locustfile` that a standstill of the load explains."""
         self.longest_s = 0.0
         """The longest time that a request took to fail, without the warm-up."""
         self.consecutive_seconds_with_resets = 0
         self._plan = plan
         self._oldest_in_flight_s = 0.0
 
-    def record(self, sample: SecondSample) -> None:
+    def record(self, sample: SecondSample, disturbance: Disturbance | None = None) -> None:
+        is_explained = disturbance is not None and disturbance.failures == sample.failures
         if sample.failed.get(Cause.RESET):
             self.consecutive_seconds_with_resets += 1
         else:
             self.consecutive_seconds_with_resets = 0
         if sample.failures and self._plan.workload.locustfile:
             since = sample.start - sample.longest_failure_s
-            self.of_locustfile.append(FailedRequests(since, sample.end, sample.failures, sample.error_texts))
+            failed = FailedRequests(since, sample.end, sample.failures, sample.error_texts)
+            self.of_locustfile.append(failed)
+            if is_explained:
+                self.after_standstill.append(failed)
         if not sample.warmup:
             self.longest_s = max(self.longest_s, sample.measured.longest_failure_s)
-            self._record_failures_of_cluster(sample.measured)
+            if not is_explained:
+                self._record_failures_of_cluster(sample.measured)
         self._oldest_in_flight_s = sample.oldest_in_flight_s
 
     def _record_failures_of_cluster(self, sample: SecondSample) -> None:

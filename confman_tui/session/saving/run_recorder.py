@@ -20,7 +20,6 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import Reason
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.core.periods import Period
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.elections.record.limits import with_run_limit
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -36,6 +35,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import NodeMetrics, ReadRole, ScenarioResult, Trend, read_role_of
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.snapshots import SnapshotLog
+from confman_tui.results.standstills import with_observed_stall
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
@@ -68,6 +68,7 @@ from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.saving.run_gaps import with_what_gaps_can_hide
 from confman_tui.session.saving.run_load import RunLoad
 from confman_tui.session.saving.run_nodes import RunNodes
+from confman_tui.session.saving.run_standstills import RunStandstills
 from confman_tui.session.saving.timeline_row import NextTimelineRow
 from confman_tui.session.saving.write_errors import WriteErrors
 from confman_tui.settings import Settings
@@ -124,8 +125,7 @@ class ScenarioRun:
         self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s, settings.poll_s)
         self.is_series_step = bool(stem)
-        self.worker_stalls: list[Period] = []
-        """When a process that sends the load stood still, to within a second."""
+        self.standstills = RunStandstills(plan, cluster.monitor.recorder.stream.record, emit)
         self.search = search
         self.is_trial = search is not None
         self.name = plan.scenario if self.is_series_step else name_of_run(plan)
@@ -204,6 +204,7 @@ class ScenarioRun:
         """Compute `outages` after the load, once the writes that hang in them have ended or ``stop`` is set."""
         assert self.outcome is not None
         began = self.outcome.first_request_at(self.plan.warmup_s)
+        self.standstills.conclude()
         windows = await self._monitor.final_downtime(began, stop)
         under_load = [window for window in windows if window.began_under_load(self.outcome.stopped_at)]
         self.outages = self.timeline.outages_of(under_load, began, self.outcome.ended, self.outcome.ended)
@@ -228,21 +229,21 @@ class ScenarioRun:
         view = self._monitor.view
         cpu_sample = self._cluster.generator_monitor.latest
         self._cluster.generator_monitor.align_with_samples(sample.end)
+        disturbance = self.standstills.record(sample)
         self._track_generator_cpu_limit(sample, cpu_sample)
         if self._files is not None:
             self._files.write_latencies(sample)
-        self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
-        if sample.hub_lag_s > MIN_UNOBSERVED_S and (self.plan.workers or self.plan.workload.locustfile):
-            self.worker_stalls.append((sample.end - sample.hub_lag_s, sample.end))
-        self._trend.add(sample)
+        self._thresholds.check_second(sample, self.timeline.elections, disturbance, running=self.outcome is None)
+        if disturbance is None:
+            self._trend.add(sample)
         self.snapshots.add_second(sample)
         self._stop_before_quota_is_full(sample)
-        self.failures.record(sample)
+        self.failures.record(sample, disturbance)
         if self.progress is not None and not self.plan.workload.locustfile:  # whose requests only it can repeat
             for kind, counts in sample.operations.items():
                 self.progress.operations.record_second(kind, sample.start, counts.ok, counts.failed)
         self._warn_of_connection_limit()
-        self._cluster.incidents.on_sample(sample)
+        self._cluster.incidents.on_sample(with_observed_stall(sample, disturbance))
         sample = sample.compacted()
         generator_limit = self._generator_bound_rule.ongoing
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, cpu_sample, generator_limit))
@@ -271,7 +272,7 @@ class ScenarioRun:
     def _track_generator_cpu_limit(self, sample: SecondSample, cpu_sample: GeneratorSample | None) -> None:
         is_first_time = self._generator_bound_rule.verdict is None
         self._generator_use.add(sample, cpu_sample)
-        if not self._generator_bound_rule.add(sample, cpu_sample):
+        if self.standstills.is_only_limit(sample, cpu_sample) or not self._generator_bound_rule.add(sample, cpu_sample):
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
@@ -354,7 +355,7 @@ class ScenarioRun:
             membership_changes=self.timeline.watched.member_changes,
             returns=self._recoveries(),
             outages=tuple(map(self.timeline.with_diagnosis, self.outages)),
-            unobserved=self.timeline.unobserved(began, outcome.ended),
+            unobserved=self.standstills.added_to(self.timeline.unobserved(began, outcome.ended), began, outcome.ended),
             availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,
             findings=(*self.findings, INTERRUPTION) if interrupted and outcome.stopped_early else tuple(self.findings),

@@ -334,7 +334,9 @@ def test_a_worker_that_is_late_is_reported_and_what_it_did_still_counts(workers,
     wait_until(lambda: len(samples) >= known + 2)
     workers.engine.stop_run()
     outcome = future.result(DEADLINE_S)
-    assert "is late" in outcome.invalid
+    assert outcome.invalid == ""
+    assert any(sample.lacks_worker for sample in samples)
+    assert max(end - start for sample in samples for start, end in sample.standstills) > 1.5
     assert outcome.requests == sum(sample.ok + sample.failures for sample in samples) == server.control()["put"]
 
 

@@ -13,6 +13,7 @@ from confman_tui.load.context import RunContext
 from confman_tui.load.engine import Engine
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
+from confman_tui.load.metrics.standstills import StandstillWatch
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.run_model.failure_causes import Cause
@@ -113,6 +114,7 @@ class _Run:
         self._recorder = Recorder(self.began, simulated_now, plan.warmup_s)
         self._totals = RunTotals(self.began, plan.warmup_s)
         self._seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
+        self._standstills = StandstillWatch(self.began)
         self._random = random.Random(0)
         self._stop_requested = asyncio.Event()
         self._rate_changed = asyncio.Event()
@@ -171,19 +173,21 @@ class _Run:
     async def _sample_each_second(self):
         number = 0
         while True:
-            number += 1
+            number = max(number + 1, int(simulated_now() - self.began) + 1)
             extension_s = LAST_SECOND_EXTENSION_S if number == self._seconds else 0.0
             await asyncio.sleep(self.began + number + extension_s - simulated_now())
             self._take_sample()
 
     def _take_sample(self):
         second = self._recorder.close_second(simulated_now(), self._context, users=self._users)
+        second.standstills = self._standstills.take(second.end)
         self._on_sample(self._totals.add(second))
 
     async def _tick(self):
         while True:
             await asyncio.sleep(TICK_S)
             at = simulated_now()
+            self._standstills.note_running(at)
             self._recorder.mark_reads(at)
             self._history.settle()
             if oldest_s(self._context.in_flight, at) > self._totals.stall_threshold_s:

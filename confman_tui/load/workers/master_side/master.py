@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 import gevent
+from locust import runners
 from locust.exception import RPCError
 from locust.rpc.protocol import Message
 from locust.runners import STATE_INIT, STATE_MISSING
@@ -210,21 +211,26 @@ class Master:
         while True:
             gevent.sleep(CHECK_EVERY_S)
             at = now()
-            delayed = at - then > 2 * CHECK_EVERY_S
+            held_up_s = at - then - CHECK_EVERY_S
             then = at
-            if delayed:
-                continue  # this thread was held up: first read what the workers sent meanwhile
             for worker in list(self.workers.values()):
-                self._check_worker(worker, at)
+                if held_up_s > CHECK_EVERY_S:  # what it has sent meanwhile was not read yet
+                    worker.last_message_at = min(at, worker.last_message_at + held_up_s)
+                else:
+                    self._check_worker(worker, at)
 
     def _check_worker(self, worker: WorkerRecord, at: float) -> None:
-        """Drop a worker that has exited or missed its heartbeats, or report one that is late at the time ``at``."""
+        """Drop a worker that has exited or missed its heartbeats, or report one that is late at the time ``at``. A
+        local worker that is silent in a run stands still, and is waited for until the run ends."""
         how = worker.local.describe_exit() if worker.local is not None else ""
         if how and worker.local is not None:
             self._launcher.reap(worker.local)
             self.drop_worker(worker, f"{worker.name} {how}")
             return
         node = self.runner.clients.get(worker.id)
+        may_stand_still = worker.local is not None and worker.in_run
+        if node is not None and may_stand_still:
+            node.heartbeat = runners.HEARTBEAT_LIVENESS
         if node is not None and node.state == STATE_MISSING:
             self.drop_worker(worker, f"{worker.name} has missed its heartbeats and was dropped")
         elif (
@@ -234,9 +240,11 @@ class Master:
             and at - worker.last_message_at > WORKER_LATE_AFTER_S
         ):
             worker.late = True
-            self.report_worker_problem(
-                worker, f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s"
-            )
+            message = f"{worker.name} is late: it has sent nothing for {at - worker.last_message_at:.1f} s"
+            if may_stand_still:
+                self.report_problem(message)
+            else:
+                self.report_worker_problem(worker, message)
 
     # -- the end
 

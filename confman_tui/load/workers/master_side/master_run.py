@@ -161,7 +161,7 @@ class DistributedRun(BaseRun):
         if worker in self._workers:
             self._workers.remove(worker)
         if self._emitter is not None:
-            self._emitter.leave(worker.name)
+            self._emitter.lose(worker.name)
         if not self._workers:
             self._stop_requested.set()
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from math import inf
 
 from confman_tui.core.clock import now
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.load.metrics.cpu_wait import ThreadMoment
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
@@ -15,6 +16,8 @@ from confman_tui.load.run_model.sample import SecondSample
 
 LATE_WORKER_WAIT_S = 0.5
 """How long after its end a second waits for a worker that is late."""
+_WAIT_AFTER_STANDSTILL_S = 2.0
+"""How long the master may take to read the reports that came while it stood still."""
 _MIN_SAMPLE_S = 0.001
 _GAUGES = ("users", "in_flight", "oldest_in_flight_s", "not_started", "rate", "still_stalled")
 """Fields that describe the end of a second instead of being counted over it."""
@@ -30,6 +33,9 @@ class SecondsMerger:
         self._next_number = 1
         self._last_number_by_worker: dict[str, float] = {}
         self._unmerged: list[tuple[int, str, SecondCounts]] = []
+        self._workers_without_users: set[str] = set()
+        self._first_lost_number = inf
+        """The first second that a lost worker will never report."""
 
     def join(self, worker: str) -> None:
         """Expect a report from this worker for every second."""
@@ -40,9 +46,19 @@ class SecondsMerger:
         if worker in self._last_number_by_worker:
             self._last_number_by_worker[worker] = inf
 
+    def lose(self, worker: str) -> None:
+        """Like `leave`, for a worker whose part of the load is missing from now on."""
+        if worker not in self._workers_without_users:
+            self._first_lost_number = min(self._first_lost_number, self._last_number_by_worker.get(worker, inf) + 1)
+        self.leave(worker)
+
     def add(self, worker: str, number: int, second: SecondCounts, *, last: bool = False) -> None:
         """Add a worker's counts since its previous report as second ``number``; ``last`` marks its final report."""
         self._unmerged.append((number, worker, second))
+        if second.users:
+            self._workers_without_users.discard(worker)
+        else:
+            self._workers_without_users.add(worker)
         if worker in self._last_number_by_worker:
             self._last_number_by_worker[worker] = inf if last else max(self._last_number_by_worker[worker], number)
 
@@ -69,6 +85,14 @@ class SecondsMerger:
             reached >= self._next_number for reached in self._last_number_by_worker.values()
         )
 
+    def _lacks_worker(self, number: int) -> bool:
+        late_workers = {worker for worker, reached in self._last_number_by_worker.items() if reached < number}
+        if number >= self._first_lost_number or late_workers - self._workers_without_users:
+            return True
+        # a worker that stood still skips the seconds until it ran again
+        later_standstills = (standstill for _, _, second in self._unmerged for standstill in second.standstills)
+        return any(start < self.started + number for start, _ in later_standstills)
+
     def _merge_next(self) -> SecondCounts:
         number = self._next_number
         self._next_number += 1
@@ -78,6 +102,7 @@ class SecondsMerger:
         seconds = [second for _number, _worker, second in parts]
         merged = SecondCounts.merged(seconds) if seconds else SecondCounts(self.ended, self.ended)
         ends = [second.end for reported, _worker, second in parts if reported == number]
+        merged.lacks_worker = self._lacks_worker(number)
         merged.move_start(self.ended)
         merged.end = self.ended = max(self.ended + _MIN_SAMPLE_S, *(ends or [self.started + number]))
         return merged
@@ -99,9 +124,17 @@ class SampleEmitter(SecondsMerger):
         self._on_sample = on_sample
         self._on_error = on_error
         self._last_emitted = ThreadMoment.now()
+        self._checked_at = started
+        self._resumed_at = -inf
 
     def emit_complete(self) -> None:
-        self._emit(self.pop_complete(now()))
+        """Call this many times a second. After this process has stood still, the reports that wait are read first."""
+        at = now()
+        if at - self._checked_at >= MIN_UNOBSERVED_S:
+            self._resumed_at = at
+        self._checked_at = at
+        waits_for_all_workers = at < self._resumed_at + _WAIT_AFTER_STANDSTILL_S
+        self._emit(self.pop_complete(-inf if waits_for_all_workers else at))
 
     def emit_remaining(self) -> None:
         self._emit(self.pop_remaining())

@@ -87,6 +87,9 @@ class WorkerReportChecker:
             run_started_at - MAX_CLOCK_ERROR_S <= counts.stopped_at <= received_at + MAX_CLOCK_ERROR_S
         ):
             raise Implausible("a stop of another time")
+        for start, end in counts.standstills:
+            if not run_started_at - MAX_CLOCK_ERROR_S <= start <= end <= received_at + MAX_CLOCK_ERROR_S:
+                raise Implausible("a standstill of another time")
         if not counts.by_node.keys() | counts.waiting_by_node.keys() <= {"", *nodes}:
             raise Implausible("requests to a node that is not the run's")
         if not counts.worker_cpu.keys() | counts.worker_wait.keys() <= {self._share.name}:

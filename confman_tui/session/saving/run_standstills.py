@@ -1,0 +1,57 @@
+"""Announces the standstills of a run's load, and passes them on to the write downtime and the result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from operator import attrgetter
+
+from confman_tui.cluster.downtime.write_record import WriteRecord
+from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.core.periods import Period
+from confman_tui.load.metrics.saturation import GeneratorLimit, GeneratorSample, exceeded_limit
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.results.standstills import Disturbance, StandstillLog, unobserved_load
+from confman_tui.results.timeline.incident_text import unobserved_text
+from confman_tui.session.events import Level, NoticeGiven, Sink
+
+
+class RunStandstills:
+    """The polls go on while the load stands still, so the run's timeline has no such interval: a node's outage or an
+    election in that time is still observed. Used on the session's loop."""
+
+    def __init__(self, plan: RunPlan, writes: WriteRecord, emit: Sink) -> None:
+        self._log = StandstillLog()
+        self._is_locustfile = bool(plan.workload.locustfile)
+        self._writes = writes
+        self._emit = emit
+
+    def record(self, sample: SecondSample) -> Disturbance | None:
+        """Add the next sample. Return None unless a standstill has disturbed it."""
+        is_first = bool(sample.standstills) and not self._log.periods
+        disturbance = self._log.add(sample)
+        for standstill in sample.standstills:
+            self._leave_out_of_downtime(standstill)
+        if is_first and (periods := self._log.periods):
+            self._emit(NoticeGiven(Level.WARNING, unobserved_text(unobserved_load(periods[0])), sample.end))
+        return disturbance
+
+    def conclude(self) -> None:
+        """Allow for a worker that never ran again."""
+        for standstill in self._log.periods[-1:]:
+            self._leave_out_of_downtime(standstill)
+
+    def _leave_out_of_downtime(self, standstill: Period) -> None:
+        if not self._is_locustfile:  # whose downtime only the probe measures
+            self._writes.record_load_standstill(standstill)
+
+    def is_only_limit(self, sample: SecondSample, generator: GeneratorSample | None) -> bool:
+        """Return whether the load lagged in this second without lacking CPU, because it stood still. A locustfile can
+        do that to itself, with calls that block."""
+        if not sample.standstills or self._is_locustfile:
+            return False
+        return exceeded_limit(sample, generator) is GeneratorLimit.LAG
+
+    def added_to(self, intervals: Iterable[Unobserved], start: float, end: float) -> tuple[Unobserved, ...]:
+        """Return the intervals of the polls and the standstills of this period, oldest first."""
+        return tuple(sorted((*intervals, *self._log.intervals(start, end)), key=attrgetter("start")))
