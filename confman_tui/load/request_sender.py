@@ -19,14 +19,16 @@ import gevent
 from gevent.lock import BoundedSemaphore
 
 from confman_tui.clients.policy import LOGIN_PATIENCE_S, Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.core.clock import now
 from confman_tui.core.supervision import report_if_bug
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.context import RunContext
 from confman_tui.load.operations.mix import PreparedRequest
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.rerouting import Rerouted
-from confman_tui.load.routing import NO_RESPONSE_CAUSES
+from confman_tui.load.routing import CONNECT_PATIENCE_S, NO_RESPONSE_CAUSES
 from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.load.targets import Targets
 from confman_tui.load.transport import failures
 from confman_tui.load.transport.client_pool import ClientPool
 from confman_tui.load.transport.failures import RequestFailure
@@ -65,6 +67,7 @@ class UserRequestSender:
         """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client.
         ``on_rerouted`` is told the node that takes the place of the one given to `send`."""
         self._on_rerouted = on_rerouted
+        self._options = options
         self._context = context
         self._credentials = context.credentials
         self._timeout_s = options.timeout_s
@@ -111,6 +114,26 @@ class UserRequestSender:
         response.error = failure
         response.member = self.member
         return response
+
+    def ping(self, node: str) -> bool:
+        """Return whether a node responds at all, without disturbing the current request."""
+        return ping(self._context, self._options, node)
+
+    def better_node(self, user_number: int, targets: Targets, waited_s: float) -> str | None:
+        """Return another node for the request that has been connecting for ``waited_s``, or None to wait on."""
+        context = self._context
+        if context.balancer is not None:
+            if waited_s < CONNECT_PATIENCE_S or self.redirect is not None or context.stopping:
+                return None
+            started = context.in_flight[user_number]
+            context.balancer.on_failure(self.node, Cause.TIMEOUT, started, self.ping)
+            node = context.balancer.choose_instead(targets, user_number, self.node, now() - started)
+        elif self.redirect is not None:  # to the leader, which a node may know sooner than the polls
+            node = self.node if self.node in targets.ready else targets.leader
+        else:
+            route = context.write_route if isinstance(self.prepared, Mutation) else context.read_route
+            node = route(targets, user_number)
+        return None if node == self.node else node
 
     def _attempt_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
         """Send the request, and again after a redirect or a login. Return the last attempt's failure, or None."""

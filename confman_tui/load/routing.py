@@ -18,6 +18,8 @@ from confman_tui.settings.scenarios import Routing
 NO_RESPONSE_CAUSES = frozenset((Cause.REFUSED, Cause.RESET, Cause.TIMEOUT, Cause.OTHER))
 """Failures of the connection, as opposed to errors that the node sent."""
 PING_EVERY_S = 1.0
+CONNECT_PATIENCE_S = 1.0
+"""A node that has accepted no connection in this time counts as silent. gRPC's client sends no request to it either."""
 
 
 class Balancer:
@@ -47,6 +49,16 @@ class Balancer:
         if self._pinned_nodes.get(user_number) not in nodes:
             self._pinned_nodes[user_number] = nodes[user_number % len(nodes)]
         return self._pinned_nodes[user_number]
+
+    def choose_instead(self, targets: Targets, user_number: int, silent: str, request_age_s: float) -> str | None:
+        """Return the node for a request that is still connecting to ``silent``, which may be the same one. Round-robin
+        gives each node one turn: if all are slow to connect, the last one gets the request's remaining time."""
+        if self._pinned:
+            return self.choose(targets, user_number)
+        if request_age_s >= len(targets.nodes) * CONNECT_PATIENCE_S:
+            return silent
+        node = self.choose(targets, user_number)
+        return self.choose(targets, user_number) if node == silent else node
 
     def would_use(self, targets: Targets, user_number: int, node: str) -> bool:
         """Return whether the user's requests could go to this node."""

@@ -6,7 +6,7 @@ namespace and key), BENCH_NAMESPACES (a JSON list, or separated by commas) and B
 After a failed request a user backs off for 100 to 250 ms, like a real client, instead of spinning on refused
 connections. The back-off ends as soon as the health polls route the user to another node. While no leader is known,
 writers keep trying the last leader, so that an outage shows as failed requests and not as silence. A throttled user
-keeps its pace. A request that is still connecting when the polls choose another node goes there instead.
+keeps its pace. A request that is still connecting when another node is chosen for its user goes there instead.
 
 Each request, even a redirected one, counts once. With a locustfile or the ``locust`` command it is one request event,
 whose exception is a `RequestFailure`. In Locust's statistics a read is a GET and a write a PUT, whatever the system
@@ -38,12 +38,12 @@ from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
-from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
+from confman_tui.load.request_sender import Redirect, UserRequestSender
 from confman_tui.load.rerouting import TARGET_CHECK_EVERY_S
 from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.schedule import Schedule
-from confman_tui.load.targets import Route, Targets
+from confman_tui.load.targets import Route
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
 from confman_tui.load.user_options import apply_plan, client_options, failing_the_request
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
@@ -168,8 +168,9 @@ class ConfmanUser(FastHttpUser):
     def _send_until_stopped(self) -> None:
         """Do what Locust's task loop does for a single task, at a fraction of its cost."""
         numbers = self.shared.user_numbers
-        if self.shared.balancer is None:
-            self.shared.pending_connections.better_nodes[gevent.getcurrent()] = self._better_node
+        self.shared.pending_connections.better_nodes[gevent.getcurrent()] = partial(
+            self._sender.better_node, self.number
+        )
         self.shared.users_exist.set()
         if self.shared.schedule is None:  # in an open loop, the users wait for their first request instead
             self.shared.load_begun.wait()
@@ -232,16 +233,6 @@ class ConfmanUser(FastHttpUser):
         if failure is not None:
             self._handle_failure(failure, route, started)
 
-    def _better_node(self, targets: Targets) -> str | None:
-        """Return where the polls would send the request that is still connecting; None if that is the same node."""
-        pending = self._sender.node
-        if self._sender.redirect is None:
-            route = self.shared.read_route if self.write is None else self.shared.write_route
-            node = route(targets, self.number)
-        else:  # the redirect has named the leader, which a node may know sooner than the polls
-            node = pending if pending in targets.ready else targets.leader
-        return None if node == pending else node
-
     def _report_unbuilt_request(self, failure: RequestFailure) -> None:
         """Count a request that the plug-in could not build as failed, and back off."""
         shared = self.shared
@@ -276,8 +267,7 @@ class ConfmanUser(FastHttpUser):
             shared.stalls.on_user_stopped(self.number, failed_at)
             return
         if shared.balancer is not None:
-            responds = partial(ping, shared, client_options(self, shared))
-            shared.balancer.on_failure(self._sender.node, failure.cause, started, responds)
+            shared.balancer.on_failure(self._sender.node, failure.cause, started, self._sender.ping)
         if shared.schedule is not None:
             shared.stalls.mark_idle(self.number, partial(self._would_route_to, route))
             return

@@ -19,7 +19,7 @@ from confman_tui.load.transport.node_socket import ClientOptions, NodeSocket
 from confman_tui.settings.scenarios import Routing, Target
 from confman_tui.systems.interface import GRPC, Access, HttpRequest
 from tests.support.hostile_servers import HostileServer, http
-from tests.support.load_runs import Book, plan, run, wait_until
+from tests.support.load_runs import Book, plan, run, run_until_written, wait_until
 from tests.support.waiting import DEADLINE_S
 
 OPTIONS = ClientOptions(1000, DEADLINE_S, lambda: None)
@@ -143,6 +143,16 @@ def test_a_grpc_request_that_waits_for_the_preface_goes_to_the_new_leader(engine
         the_plan = replace(plan(users=1), access=Access("etcd", protocol=GRPC))
         _, book = run_with_new_leader(engine, the_plan, other.url, lambda: engine.health().in_flight)
     assert book.operations[0].node == other.url
+
+
+@pytest.mark.parametrize("routing", [Routing.ROUND_ROBIN, Routing.PINNED])
+def test_a_balancer_passes_over_a_node_that_accepts_no_connection(engine, server, routing):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        silent = url_of(listener, "https")
+        engine.set_targets(silent, (silent,), (silent, server.url))
+        the_plan = replace(plan(users=1), routing=routing, keepalive_s=0.1, request_timeout_s=2 * DEADLINE_S)
+        outcome = run_until_written(engine, replace(the_plan, tls=TlsOptions(insecure=True)), 1)
+    assert (outcome.failures, set(outcome.per_node)) == (0, {server.url})
 
 
 def test_a_user_that_ignores_the_polls_waits_for_its_own_node(engine, server):

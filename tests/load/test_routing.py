@@ -46,6 +46,12 @@ def test_round_robin_keeps_a_silent_node_until_the_keep_alive_fails():
     assert rig.used() == {"a": 2, "b": 2, "c": 2}
 
 
+def test_round_robin_gives_each_node_one_turn_to_connect():
+    balancer = Balancer(Routing.ROUND_ROBIN, 40)
+    assert {balancer.choose_instead(TARGETS, 1, "a", 2.1) for _ in range(6)} == {"b", "c"}
+    assert balancer.choose_instead(TARGETS, 1, "a", 3.1) == "a"
+
+
 def test_without_any_node_left_all_are_tried():
     rig = Rig(Routing.ROUND_ROBIN)
     for node in "abc":
