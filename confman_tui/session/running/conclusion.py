@@ -9,6 +9,7 @@ from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
+from confman_tui.checks.diverged_nodes import nodes_found_right, nodes_found_to_differ
 from confman_tui.checks.end_state import (
     absences_finding,
     as_of_run_end,
@@ -17,6 +18,7 @@ from confman_tui.checks.end_state import (
     member_problems,
 )
 from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
+from confman_tui.checks.node_errors import repeated_errors_finding
 from confman_tui.checks.observed import ProcessGaps, unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
@@ -117,6 +119,7 @@ async def verify_and_build_result(
         findings.append(finding)
     findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, started)
+    findings += filter(None, [repeated_errors_finding(run.timeline.watched.health)])
     cluster.incidents.update_election_events()
     findings += filter(None, [frequent_elections_finding(run.timeline.elections, run.faults.periods())])
     if await claim.excuses(findings):
@@ -125,6 +128,11 @@ async def verify_and_build_result(
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings
+    cluster.monitor.health.record_data_check(
+        cluster.monitor.view,
+        right=nodes_found_right(verification, cluster.monitor.view.readable),
+        differing=nodes_found_to_differ(verification, run.findings),
+    )
     result = run.build_result(
         verification,
         cluster.dataset.registry_files,
@@ -274,9 +282,11 @@ def _is_overload(run: ScenarioRun, outage: Outage) -> bool:
 
 def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement]) -> Finding | None:
     down = run.faults.unexplained_down_nodes()
+    unresponsive = run.faults.unresponsive_nodes
+    returning_errors = run.faults.nodes_returning_errors
     last = next((outage for outage in run.outages if outage.outlasts(ended)), None)
     if last is None:
-        return end_state_finding(down, 0.0, members, unresponsive=run.faults.unresponsive_nodes)
+        return end_state_finding(down, 0.0, members, unresponsive=unresponsive, returning_errors=returning_errors)
     unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]
     seconds = ended - last.start - max(last.unobserved_s, sum(one.seconds - one.asleep_s for one in unpolled))
     faulted = any(
@@ -290,5 +300,6 @@ def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement])
         reason=last.reason,
         parts=fitted(last.parts, ended - last.start),
         is_ours=faulted or _is_overload(run, last),
-        unresponsive=run.faults.unresponsive_nodes,
+        unresponsive=unresponsive,
+        returning_errors=returning_errors,
     )
