@@ -26,6 +26,7 @@ _OF_ENDPOINTS = (
     FactKind.SERVER_ERROR,
     FactKind.NODE_BACK,
 )
+_OF_THE_SAME_LOSS = (FactKind.LOSS_CONFIRMED, FactKind.FOLLOWS_DEAD_LEADER)
 
 
 class Observation:
@@ -191,7 +192,7 @@ class LeaderLossFilter:
         passed = [fact for fact in facts if fact.kind in _OF_ENDPOINTS]
         self._held += [fact for fact in facts if fact.kind not in _OF_ENDPOINTS]
         lost, *later = self._held
-        news = [(fact.kind, fact.node, fact.term) for fact in later if fact.kind is not FactKind.FOLLOWS_DEAD_LEADER]
+        news = [(fact.kind, fact.node, fact.term) for fact in later if fact.kind not in _OF_THE_SAME_LOSS]
         if self._was_blind and news[:1] == [(FactKind.LEADER_SERVING, lost.node, lost.term)]:
             self._held = []
         elif news or view.member_lacks_leader or not (self._was_blind or in_doubt):

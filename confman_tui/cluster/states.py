@@ -259,6 +259,8 @@ class ClusterView:
     is_powered_off: bool = False
     """Whether this program has ended or paused every node's process, and none has recovered yet. Their silence is then
     no sign of a failed path."""
+    silent_leader: str | None = None
+    """The last leader, while only its failed polls suggest that it is lost. ``leader`` is then None."""
 
     @property
     def membership(self) -> Membership:
@@ -383,6 +385,8 @@ class ClusterView:
 
 class FactKind(StrEnum):
     LEADER_LOST = "leader_lost"
+    LOSS_CONFIRMED = "loss_confirmed"
+    """A loss that was only presumed is now known; see `cluster.leader_loss`."""
     TERM_ADVANCED = "term_advanced"
     ELECTED = "elected"
     """A node is reported as the new leader, but does not serve yet."""
@@ -431,3 +435,5 @@ class Fact:
     """How many seconds earlier it may have happened: the time since the node's previous poll."""
     seen: float = 0.0
     """When that poll's response arrived."""
+    is_presumed: bool = False
+    """Of `FactKind.LEADER_LOST`: whether only the leader's failed polls suggest it."""

@@ -22,6 +22,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
+from confman_tui.cluster.leader_loss import PresumedLoss
 from confman_tui.cluster.leadership import LeaderTracker
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NO_TERM, NodeRecord
@@ -57,6 +58,7 @@ class ViewMachine:
         self._reported_unconfigured: str | None = None
         self.is_powered_off: Callable[[], bool] = lambda: False
         self._has_terms = False
+        self._presumed_loss: PresumedLoss | None = None
         self._is_agreement_reported = False
         self.agreed_leader: str | None = None
         """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
@@ -74,6 +76,7 @@ class ViewMachine:
             tracker.membership,
             tracker.leader,
             tracker.term,
+            self._presumed_loss,
             *((view.state, view.term, view.is_evidence) for view in views),
         )
 
@@ -111,7 +114,8 @@ class ViewMachine:
         views = tuple(node.view for node in tracker.nodes.values())
         membership = None if tracker.membership.is_assumed else tracker.membership
         term = tracker.term if self._has_terms else None
-        return ClusterView(at, views, tracker.leader, term, since, membership, self.is_powered_off())
+        silent_leader = None if self._presumed_loss is None else self._presumed_loss.leader
+        return ClusterView(at, views, tracker.leader, term, since, membership, self.is_powered_off(), silent_leader)
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
         """Process a poll and return its changes in causal order. Ignores a poll that is of an unknown node, arrives out
@@ -163,11 +167,12 @@ class ViewMachine:
         self._apply_poll_to_node(node, poll, uncertainty_s)
         if tracker.term is not None and old_term is not None and tracker.term > old_term:
             self._emit_fact(FactKind.TERM_ADVANCED, poll, uncertainty_s, node.url, tracker.term, f"after {old_term}")
-        if tracker.update_leader(node, poll):
+        has_leader_changed = tracker.update_leader(node, poll)
+        self._settle_presumed_loss(poll, uncertainty_s)
+        if has_leader_changed:
             if old_leader is not None:
                 unseen_s = 0.0 if last_led_at is None else max(0.0, poll.sent - last_led_at)
-                why = self._leader_loss_reason(old_leader)
-                self._emit_fact(FactKind.LEADER_LOST, poll, unseen_s, old_leader, old_leader_term, why)
+                self._emit_leader_lost(PresumedLoss(old_leader, old_leader_term), poll, unseen_s)
             if tracker.leader is not None:
                 self._emit_fact(FactKind.LEADER_SERVING, poll, uncertainty_s, tracker.leader, tracker.leader_term)
         self._update_states(node, poll, uncertainty_s)
@@ -181,6 +186,33 @@ class ViewMachine:
     ) -> None:
         term = None if term == NO_TERM or not self._has_terms else term  # a client agent reports none
         self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty_s, poll.answered))
+
+    def _emit_leader_lost(self, loss: PresumedLoss, poll: Poll, uncertainty_s: float) -> None:
+        why = self._leader_loss_reason(loss.leader)
+        self._emit_fact(FactKind.LEADER_LOST, poll, uncertainty_s, loss.leader, loss.term, why)
+        if self._tracker.leader is None and not loss.is_confirmed_by(self._tracker.nodes):
+            self._presumed_loss = loss
+            self._facts[-1] = replace(self._facts[-1], is_presumed=True)
+
+    def _settle_presumed_loss(self, poll: Poll, uncertainty_s: float) -> None:
+        """Drop the loss if the leader is back in its term. If it is confirmed, emit the facts that have waited."""
+        tracker = self._tracker
+        loss = self._presumed_loss
+        if loss is None or (tracker.leader is None and not loss.is_confirmed_by(tracker.nodes)):
+            return
+        self._presumed_loss = None
+        if (tracker.leader, tracker.leader_term) == (loss.leader, loss.term):
+            return
+        why = self._leader_loss_reason(loss.leader)
+        self._emit_fact(FactKind.LOSS_CONFIRMED, poll, uncertainty_s, loss.leader, loss.term, why)
+        for node in tracker.nodes.values():
+            if node.view.state is tracker.state(node) is NodeState.FOLLOWER_OF_DEAD:
+                self._emit_follows_dead_leader(node, poll, 0.0)
+
+    def _emit_follows_dead_leader(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+        if self._presumed_loss is None or node.named_leader != self._presumed_loss.leader:
+            names = f"still names {self._display_name(node.named_leader)}"
+            self._emit_fact(FactKind.FOLLOWS_DEAD_LEADER, poll, uncertainty_s, node.url, node.term, names)
 
     def _display_name(self, node: str | None) -> str:
         return "nobody" if node is None else self._short_names.get(node, node)
@@ -243,8 +275,7 @@ class ViewMachine:
             node.view = replace(node.view, state=state, since=poll.sent)
             node_uncertainty_s = uncertainty_s if node is polled_node else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
-                names = f"still names {self._display_name(node.named_leader)}"
-                self._emit_fact(FactKind.FOLLOWS_DEAD_LEADER, poll, node_uncertainty_s, node.url, node.term, names)
+                self._emit_follows_dead_leader(node, poll, node_uncertainty_s)
             elif state is NodeState.FORMER_LEADER and before is not NodeState.LEADER:
                 # a node that led until now was already reported as lost
                 self._emit_fact(FactKind.FORMER_LEADER, poll, node_uncertainty_s, node.url, node.term, "names itself")

@@ -146,6 +146,8 @@ def log_line_of(
     """Return the event's log line; None for samples, progress and periodic readings. ``logged_election_starts`` has the
     start times of the elections already logged. ``now`` is the timestamp for events that have none."""
     match event:
+        case FactObserved(fact) if fact.is_presumed:
+            return None  # the failed poll has a line of its own
         case FactObserved(fact):
             return cluster_change_line(fact, names)
         case HealthChanged():
@@ -324,6 +326,7 @@ def cluster_change_line(fact: Fact, names: NodeNames) -> EventLine:
     bad = Level.WARNING
     glyph, text, level = {
         FactKind.LEADER_LOST: ("✕", f"{node} is no longer the leader{term}{detail}", bad),
+        FactKind.LOSS_CONFIRMED: ("✕", f"{node} is no longer the leader{term}{detail}", bad),
         FactKind.TERM_ADVANCED: ("↑", f"term {fact.term}{detail}", news),
         FactKind.ELECTED: ("☆", f"{node} elected{term}, not serving yet{detail}", news),
         FactKind.LEADER_SERVING: ("★", f"{node} leads{term}{detail}", news),

@@ -160,6 +160,7 @@ def test_facts_come_in_the_order_of_an_election(name):
         FactKind.ALL_AGREE,
         down,
         FactKind.LEADER_LOST,
+        *([] if "kill" in name else [FactKind.LOSS_CONFIRMED]),
         FactKind.TERM_ADVANCED,
         FactKind.ELECTED,
         FactKind.LEADER_SERVING,

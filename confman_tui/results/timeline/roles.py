@@ -9,6 +9,7 @@ from copy import copy
 from dataclasses import dataclass, replace
 from typing import Generic, TypeVar
 
+from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 
 V = TypeVar("V")
@@ -106,6 +107,8 @@ class Roles:
         """The time of the latest polled cluster state."""
         self.leader: Track[str | None] = Track()
         """The leader's base URL; None while no node led."""
+        self.is_loss_presumed: Track[bool] = Track()
+        """Whether the time without a ``leader`` is only one in which its polls failed."""
         self.term: Track[int] = Track()
         """The highest term seen."""
         self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
@@ -121,7 +124,7 @@ class Roles:
 
     def copy(self) -> Roles:
         clone = copy(self)
-        for name in ("leader", "term", "term_leaders", "_changes"):
+        for name in ("leader", "is_loss_presumed", "term", "term_leaders", "_changes"):
             setattr(clone, name, getattr(self, name).copy())
         clone.nodes = {node: track.copy() for node, track in self.nodes.items()}
         return clone
@@ -129,11 +132,14 @@ class Roles:
     def update(self, observation: ClusterView | Fact) -> None:
         match observation:
             case ClusterView():
-                self._apply_view(observation)
+                self._apply_view(as_shown(observation))
             case Fact(FactKind.TERM_ADVANCED, at, term=int(term)):
                 self._set_term(at, term)
             case Fact(FactKind.LEADER_LOST, at):
                 self.leader.set(at, None)
+                self.is_loss_presumed.set(at, observation.is_presumed)
+            case Fact(FactKind.LOSS_CONFIRMED) if self.is_loss_presumed.latest_value:
+                self.is_loss_presumed.replace_latest(False)
             case Fact(FactKind.LEADER_SERVING, at, str(node)):
                 self.leader.set(at, node)
                 self._record_leader_change(LeadershipStart(at, node, observation.term))

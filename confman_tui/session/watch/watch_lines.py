@@ -36,7 +36,9 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
         case PhaseChanged(Phase.FINDING, at, nodes=nodes):
             yield _json_line(at, "watching", nodes=list(nodes))
         case FactObserved(fact):
-            change = {"node": fact.node, "term": fact.term, "detail": fact.detail}
+            change: dict[str, Any] = {"node": fact.node, "term": fact.term, "detail": fact.detail}
+            if fact.kind is FactKind.LEADER_LOST:
+                change["is_presumed"] = fact.is_presumed
             kind = FactKind.NODE_WRONG if fact.kind is FactKind.SERVER_ERROR else fact.kind
             yield _json_line(fact.at, str(kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
         case (

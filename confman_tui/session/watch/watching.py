@@ -126,6 +126,9 @@ class WatchSession(Session):
         seen_at = [election.origin for election in elections if not election.stalled]
         gaps = self.watched.unobserved.of_cluster()
         missed = self.cluster.monitor.observation.missed_terms.missed_elections(gaps, seen_at)
+        unfinished = self.cluster.incidents.current_election()
+        if missed is not None and unfinished is not None and not unfinished.stalled:
+            missed += 1
         for threshold in thresholds_for_watch(self.settings):
             result = check_elections(threshold, elections, missed)
             if result.value is None and not elections:  # none that was seen took too long
@@ -147,6 +150,8 @@ class WatchSession(Session):
         if monitor.view.blindness is not None:
             what = monitor.why_no_leader
             word = Reason(Problem.UNREACHABLE)
+        elif monitor.view.silent_leader is not None:
+            what = "no status from the leader"
         return Finding.of_reason(EXIT_NO_CLUSTER, word, f"{what}: {monitor.describe_cluster_state()}{hint}")
 
     @property

@@ -34,7 +34,7 @@ def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
     for start, end, leader in roles.leader.between(grid.start, min(grid.end, roles.known_until or grid.start)):
         if leader is not None or any(outage.start < end and start < outage.end for outage in outages):
             continue
-        if history.has_acknowledged_writes(start, end):
+        if history.has_acknowledged_writes(start, end) or roles.is_loss_presumed.at((start + end) / 2):
             continue
         # before the first leader, there was no service to interrupt
         if any(earlier for _, _, earlier in roles.leader.between(0.0, start)):

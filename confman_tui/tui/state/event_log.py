@@ -184,7 +184,7 @@ class EventLog:
 _ELECTION_STEP_FACTS = frozenset(
     {
         *(FactKind.LEADER_LOST, FactKind.TERM_ADVANCED, FactKind.ELECTED, FactKind.LEADER_SERVING, FactKind.ALL_AGREE),
-        FactKind.FOLLOWS_DEAD_LEADER,
+        *(FactKind.LOSS_CONFIRMED, FactKind.FOLLOWS_DEAD_LEADER),
     }
 )
 _NODE_FACTS = frozenset(

@@ -34,6 +34,7 @@ _PROBLEM_TITLES = {
 """The other problems are listed by their names."""
 _SHORT_FACT_TEXTS = {
     FactKind.LEADER_LOST: "no longer leads",
+    FactKind.LOSS_CONFIRMED: "no longer leads",
     FactKind.ELECTED: "elected, not serving",
     FactKind.FORMER_LEADER: "stepped down",
 }

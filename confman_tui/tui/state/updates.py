@@ -14,6 +14,7 @@ from dataclasses import replace
 from confman_tui.checks.restarts import KeysLostInRestart
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.member_names import display_names, names_in
+from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import followed_logs_text
 from confman_tui.results.model import RunSeries, ScenarioResult
@@ -160,7 +161,7 @@ def _add_election_events(state: UiState, election: Election) -> bool:
 
 
 def _apply_view(state: UiState, event: ClusterChanged) -> None:
-    state.view = event.view
+    state.view = as_shown(event.view)
     state.event_loop_lag_s = event.loop_lag_s
     if state.crashed_nodes:
         responded_at = {node.node: node.last_answer or 0.0 for node in event.view.nodes}

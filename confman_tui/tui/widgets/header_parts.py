@@ -178,6 +178,9 @@ def leader_status(state: UiState, theme: ThemeStyles) -> Part:
         return _leader_part("leader unknown", theme.warn)
     if view.blindness is not None and not view.member_lacks_leader:
         return _leader_part(f"leader unknown: {_why_nothing_is_known(view)}", theme.warn, short="leader unknown")
+    if view.silent_leader is not None and not view.is_powered_off:
+        name = state.names(view.silent_leader)
+        return _leader_part(f"no status from leader {name}", theme.warn, short="leader unknown")
     if unlisted := _why_leader_is_unknown(view, state):
         return _leader_part(unlisted, f"bold {theme.warn}", short="leader not listed")
     reason = no_leader_reason(view, state)

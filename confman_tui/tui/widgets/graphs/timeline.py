@@ -220,7 +220,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         parts: list[TitlePart] = [(when, "text bold")]
         parts += [(f"{FAULT_GLYPH} {fault.kind.value} {self._names(fault.node)}", "warn") for fault in moment.faults]
         if moment.states:
-            leads = "no leader" if moment.leader is None else f"★ {self._names(moment.leader)} leads"
+            leads = "no leader known" if moment.leader is None else f"★ {self._names(moment.leader)} leads"
             term = "" if moment.term is None else f", term {moment.term}"
             parts.append((leads + term, "alarm" if moment.leader is None else "leader"))
         if moment.outage is not None:

@@ -1,0 +1,53 @@
+"""Tells a leader whose polls fail from one that is known to be lost. No I/O.
+
+A failed poll ends a node's leadership for the measurements and for routing. People are told so only once it refuses a
+connection, reports another role, or another node has a new view: a leader under heavy load may only respond late.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from confman_tui.cluster.node_record import NodeRecord
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView, PollKind
+
+
+class PresumedLoss:
+    """The loss of the ``leader`` of ``term``, for as long as only its failed polls suggest it."""
+
+    def __init__(self, leader: str, term: int) -> None:
+        self.leader = leader
+        self.term = term
+        self._followers: set[str] = set()
+
+    def is_confirmed_by(self, nodes: Mapping[str, NodeRecord]) -> bool:
+        """Take the nodes' latest polls. A node that had left this leader earlier, such as one that is cut off, proves
+        nothing while others follow it."""
+        own = nodes.get(self.leader)
+        if own is None or own.poll is None or own.poll.kind in (PollKind.ANSWER, PollKind.REFUSED):
+            return True
+        others = [node for node in nodes.values() if node.responding]
+        if any(node.claims_leadership and node.term >= self.term for node in others):
+            return True
+        witnesses = [node for node in others if node.view.is_evidence and not node.view.has_only_role]
+        following = {node.url for node in witnesses if node.named_leader == self.leader and node.term <= self.term}
+        self._followers |= following
+        if not self._followers:
+            return bool(witnesses)
+        return any(node.url in self._followers - following for node in witnesses)
+
+
+def as_shown(view: ClusterView) -> ClusterView:
+    """Return the view for people, in which the followers of a silent leader have nothing to notice yet."""
+    if view.silent_leader is None:
+        return view
+    return replace(view, nodes=tuple(_as_follower(node, view.silent_leader) for node in view.nodes))
+
+
+def _as_follower(node: NodeView, leader: str) -> NodeView:
+    if node.state is NodeState.FOLLOWER_OF_DEAD and node.names_leader == leader:
+        return replace(node, state=NodeState.FOLLOWER)
+    if node.state is NodeState.NOT_READY and node.has_only_role:  # it was ready only by the leader's claim
+        return replace(node, state=NodeState.FOLLOWER, ready=True)
+    return node
