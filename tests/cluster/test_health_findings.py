@@ -53,6 +53,7 @@ SAMPLES = (
     of_cluster.ReadsFail(failing=("a", "b"), error="403"),
     of_cluster.NewConnectionsFail(failing=A, error="reset"),
     of_cluster.NothingCommits(waiting_on=A),
+    of_cluster.NothingApplied(waiting_on=A),
     of_cluster.AlarmRaised(topic="NOSPACE", severity=Severity.CRITICAL, raised_by=A),
     of_cluster.SeparateClusters(halves=(("a", "b"), ("c",))),
     of_cluster.DeposedLeaderServes(deposed="a", followed="b"),

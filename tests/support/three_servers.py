@@ -32,6 +32,12 @@ class Node:
     """Answers every request with 503 "Read barrier failed"."""
 
 
+def _body_of(payload: object) -> bytes:
+    if payload is None:
+        return b""
+    return payload if isinstance(payload, bytes) else json.dumps(payload).encode()
+
+
 class Trio:
     """The cluster: ``async with Trio() as trio``. Node 0 leads unless `leader` is set; None: nobody does."""
 
@@ -102,7 +108,7 @@ class Trio:
                     if answer is None:
                         return
                     status, payload, location = answer
-                    text = b"" if payload is None else json.dumps(payload).encode()
+                    text = _body_of(payload)
                     extra = f"Location: {location}\r\n" if location else ""
                     writer.write(
                         f"HTTP/1.1 {status} X\r\nContent-Length: {len(text)}\r\n{extra}"

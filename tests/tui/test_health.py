@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import Fact, FactKind
@@ -56,6 +57,21 @@ async def test_header_cards_and_dialog_show_an_alarm(tmp_path):
         assert "unavailable: NOSPACE alarm on n2 blocks all writes" in board.text()
         await board.press("m")
         assert board.at_home()
+
+
+@pytest.mark.heavy
+async def test_a_member_that_catches_up_says_so_and_is_not_counted(tmp_path):
+    async with open_screen(tmp_path) as board:
+        *_, latest = assessed(board.clock.now)
+        *others, last = latest.health.members
+        last = replace(last, evidence=replace(last.evidence, progresses=None, catching_up=True))
+        await board.emit(replace(latest, health=assess(board.clock.now, [*others, last], has_leader=True)))
+        await board.drawn()
+        assert "healthy, tolerates 0 more failures" in board.lines()[0]
+        assert "catching up" in board.text()
+        await board.press("m")
+        await board.drawn()
+        assert "2 of 3 voters up, 1 catching up" in board.text()
 
 
 @pytest.mark.heavy

@@ -11,6 +11,7 @@ from typing import Final
 from confman_tui.cluster.health.findings import of_members
 from confman_tui.cluster.health.findings.of_cluster import (
     NewConnectionsFail,
+    NothingApplied,
     NoWorkingLeader,
     ReadsFail,
     TooManyVotersDown,
@@ -69,6 +70,8 @@ def assess(
         *(_broken_link_findings(members) if has_leader else ()),
         *known.findings,
     ]
+    if isinstance(outage, NothingApplied):
+        findings = [finding for finding in findings if type(finding) is not of_members.MemberStalled]
     findings.sort(key=lambda finding: (list(Severity).index(finding.severity), finding.kind is not Problem.ALARM))
     if failures or not has_leader:
         return replace(known, findings=tuple(findings))
@@ -142,6 +145,9 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
         spare_voters = max(0, spare_voters)  # the leader has committed, so a majority stores what it does not apply
     if failing := _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1):
         return _not_serving_finding(failing)
+    stalled_leaders = [voter for voter in voters if voter.role is Role.LEADER and voter.evidence.progresses is False]
+    if has_leader and stalled_leaders and not any(voter.works for voter in voters):
+        return NothingApplied(waiting_on=(stalled_leaders[0].name,))
     if spare_voters < 0 or not (has_leader or _may_hide_leader(voters, quorum)):
         has_advice = any(member.evidence.not_ready_advice for member in members)
         return NoWorkingLeader(has_leader=has_leader, has_advice_on_members=has_advice)
@@ -230,9 +236,10 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
 def _stalled_finding(member: MemberHealth) -> HealthFinding:
     error = member.evidence.read_error if member.evidence.serves is False else ""
     advice = as_sentence(member.evidence.read_advice) if error else ""
+    is_learner = member.role is Role.LEARNER or (bool(member.id) and not member.voter)
     return of_members.MemberStalled(
         members=(member.name,),
-        severity=Severity.WARNING if member.role is Role.LEARNER else Severity.DEGRADED,
+        severity=Severity.WARNING if is_learner else Severity.DEGRADED,
         condition=member.problem_text,
         read_error=error,
         may_be_restoring=member.evidence.may_be_restoring,

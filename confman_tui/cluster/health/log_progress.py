@@ -160,7 +160,8 @@ class LogProgress:
         self._note_behind(inf if before is None else commits.first_exceeded_at(before + 1), leader)
         # A leader that has failed may not have told the member of its last commits.
         behind_s = min(self._read_at, commits.read_at) - self._behind_since
-        if behind_s >= FAILURE_GRACE_S or self._is_stalled:
+        grace_s = FAILURE_GRACE_S if self._returned_at is None else 0.0
+        if behind_s >= grace_s or self._is_stalled:
             return self._while_behind(behind_s, leader)
         stands_still = self._unchanged_since < self._read_at
         leader_just_grew = commits.grew_at > max(self._unchanged_since, self._read_at - STALLED_S)

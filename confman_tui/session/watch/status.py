@@ -32,7 +32,8 @@ from confman_tui.storage.files.health_json import health_document
 
 MIN_POLLING_S = 0.3
 """Poll for at least this long, so that the reported latency does not include opening the connection."""
-SECOND_READING_AFTER_S = 0.5
+SECOND_READING_AFTER_S = 0.6
+"""A little longer than the interval of a dashboard's idle check, so that one of its writes falls in between."""
 
 
 async def print_status(session: StatusSession, print_output: Callable[[CommandOutput], None]) -> None:

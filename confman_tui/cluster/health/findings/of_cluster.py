@@ -114,6 +114,14 @@ class NothingCommits(CriticalFinding, frozen=True, kw_only=True):
         return f"nothing {words.is_} committed, although {waiting}"
 
 
+class NothingApplied(NothingCommits, frozen=True):
+    """Vault gives the end of its log as the commit index, so this is all that it shows of entries that never commit."""
+
+    def sentence(self, words: Phrasing) -> str:
+        waiting = f"entries {words.tense('are', 'were')} waiting on {words.names(self.waiting_on)}"
+        return f"nothing {words.is_} applied, although {waiting}"
+
+
 class AlarmRaised(HealthFinding, frozen=True, kw_only=True):
     """It is critical if it blocks writes."""
 

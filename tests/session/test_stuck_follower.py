@@ -1,0 +1,130 @@
+"""Recordings of a real Confman's sound and stuck followers, and a plug-in's, through whole commands."""
+
+import asyncio
+
+import pytest
+
+from confman_tui.cluster.health.model import Health
+from confman_tui.faults.quorum import quorum_risk
+from confman_tui.session.events import HealthChanged
+from confman_tui.settings.faults.kinds import FaultKind
+from tests.support.plugins import MINIMAL
+from tests.support.simulation.loop import simulated_now
+from tests.support.simulation.odd_store import SimulatedStore, run_with_plugin
+from tests.support.simulation.recorded_followers import RecordedFollowers
+from tests.support.simulation.session import open_session, run_command
+
+pytestmark = pytest.mark.usefixtures("simulation", "slow_polls")
+
+
+async def status_with_writer(name):
+    async with RecordedFollowers(name) as cluster:
+        cluster.start_writer()
+        return await run_command("status --json", cluster), cluster
+
+
+def healths(recorded):
+    return [event.health for event in recorded.of(HealthChanged)]
+
+
+@pytest.mark.parametrize("name", ["healthy", "caught-up"])
+async def test_status_sees_sound_followers_progress_in_two_readings(name):
+    ended, cluster = await status_with_writer(name)
+    assert (ended.exit_code, ended.document["failure_tolerance"], cluster.scrapes) == (0, 1, 6)
+    assert all(member["evidence"]["progresses"] for member in ended.document["members"])
+
+
+@pytest.mark.parametrize("name", ["stuck", "stuck-500"])
+async def test_status_does_not_count_on_a_stuck_follower(name):
+    ended, _ = await status_with_writer(name)
+    status = ended.document
+    assert (ended.exit_code, status["health"], status["max_failure_tolerance"]) == (14, "degraded", 0)
+    if name == "stuck":
+        assert status["findings"][0]["text"].endswith("not applying the log, and may be restoring a snapshot")
+
+
+@pytest.mark.parametrize("name", ["healthy", "stuck"])
+async def test_without_writes_only_the_words_say_that_progress_was_not_checked(name):
+    async with RecordedFollowers(name) as cluster:
+        text = await run_command("status", cluster)
+        status = (await run_command("status --json", cluster)).document
+    assert (text.exit_code, status["failure_tolerance"], status["max_failure_tolerance"]) == (0, 1, 1)
+    assert "3 of 3 voters up, tolerates at most 1 more failure" in text.stdout
+    assert cluster.scrapes == 12
+
+
+@pytest.mark.heavy
+async def test_a_follower_that_catches_up_is_never_a_finding_once_it_responds():
+    async with RecordedFollowers("caught-up") as cluster, open_session("watch", cluster) as (_, recorded):
+        await cluster.replay_return()
+        cluster.start_writer()
+        await asyncio.sleep(6)
+    since_return = [health for health in healths(recorded) if health.members[2].role != "down"]
+    assert {health.state for health in since_return} == {Health.HEALTHY}
+    assert (since_return[-1].tolerates, since_return[-1].progress_not_checked) == (1, False)
+
+
+@pytest.mark.heavy
+async def test_a_follower_that_returns_stuck_is_catching_up_and_after_30_s_stalled():
+    async with RecordedFollowers("stuck") as cluster, open_session("watch", cluster) as (session, recorded):
+        last_entry_at = simulated_now() + 6.5
+        await cluster.replay_return()
+        cluster.start_writer()
+        await asyncio.sleep(12)
+        health = healths(recorded)[-1]
+        assert (health.state, health.tolerates_at_most, health.members[0].problem_text) == ("healthy", 0, "catching up")
+        assert "catching up" in quorum_risk(
+            session.cluster.incidents.fault_tracker.log, FaultKind.KILL, cluster.urls[1]
+        )
+        await asyncio.sleep(13)
+    stalled = [health for health in healths(recorded) if health.members[0].evidence.progresses is False]
+    assert 30 <= stalled[0].at - last_entry_at <= 33
+    assert {health.state for health in healths(recorded) if health.at >= stalled[0].at} == {Health.DEGRADED}
+
+
+@pytest.mark.heavy
+async def test_a_follower_that_returns_and_fails_with_500_stays_degraded():
+    async with RecordedFollowers("stuck-500") as cluster, open_session("watch", cluster) as (_, recorded):
+        fails_at = simulated_now() + 12
+        await cluster.replay_return()
+    assert {health.state for health in healths(recorded) if health.at > fails_at + 2} == {Health.DEGRADED}
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("few_keys")
+async def test_a_short_run_warns_of_the_stuck_follower():
+    async with RecordedFollowers("stuck") as cluster:
+        cluster.start_writer()
+        ended = await run_command("--scenario write-1u --duration 1", cluster)
+    (finding,) = (finding for finding in ended.result.findings if finding.check == "end state")
+    assert (finding.status, finding.nodes) == ("warning", cluster.urls[:1])
+    assert "not applying the log" in ended.stdout
+
+
+WITH_POSITIONS = """
+    def status(self):
+        node = (yield Request("GET", "/status")).json()
+        return NodeStatus(**node)
+"""
+
+
+@pytest.mark.parametrize(
+    ("positions", "kinds"),
+    [
+        (lambda node, index: {"commit_index": index}, []),
+        (lambda node, index: {"commit_index": 7 if node == 2 else index}, ["member_stalled"]),
+        (lambda node, index: {"commit_index": index, "last_log_index": index + 3}, []),
+        (lambda node, index: {"commit_index": 7, "last_log_index": 8}, ["no_commits"]),
+    ],
+)
+async def test_a_plug_in_needs_only_its_positions_in_the_log(positions, kinds):
+    async with SimulatedStore() as store:
+        began = simulated_now()
+
+        def status_of(node):
+            index = 10 + int(20 * (simulated_now() - began))
+            return {"leader": store.urls[0], "is_leader": node == 0, **positions(node, index)}
+
+        store.tell_status(status_of)
+        ended = await run_with_plugin("status --json", store, MINIMAL + WITH_POSITIONS)
+    assert [finding["kind"] for finding in ended.document["findings"] if finding["severity"] != "info"] == kinds
