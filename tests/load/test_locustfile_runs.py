@@ -131,11 +131,13 @@ def test_a_request_has_only_the_latency_and_node_that_it_reports(nodes):
         def work(self):
             for name, took in (("timed", 80), ("timed", None), ("untimed", None)):
                 events.request.fire(request_type="READ", name=name, response_time=took, response_length=0)
+            like_numpy = type("Float", (float,), {})(80)
+            events.request.fire(request_type="READ", name="timed", response_time=like_numpy, response_length="12")
             finish(self)
     """
     outcome = run_locustfile(source, nodes).outcome
-    assert (outcome.requests, outcome.p50_us, outcome.by_node) == (3, 80_000, ())
-    assert [(row.requests, row.p50_us) for row in outcome.named.values()] == [(2, 80_000), (1, None)]
+    assert (outcome.requests, outcome.p50_us, outcome.by_node, outcome.invalid) == (4, 80_000, (), "")
+    assert [(row.requests, row.p50_us) for row in outcome.named.values()] == [(3, 80_000), (1, None)]
 
 
 def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(nodes, tmp_path):

@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable
 from functools import wraps
 from hashlib import blake2b
-from math import inf
+from math import inf, isfinite
 from typing import Any
 
 from gevent import GreenletExit, getcurrent
@@ -158,12 +158,15 @@ class Meter:
         reads = has_read_type or self._system_reads(
             request_type, name if node is NO_NODE else url[len(origin) :] or "/", response
         )
+        if type(response_time) is not float or type(response_length) is not int:
+            response_time = _plain_number(response_time)
+            response_length = int(_plain_number(response_length) or 0)
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
         failure = self._classify_failure(exception, response, node, url) if exception else None
         at = self.last_request_at = now()
         sent_at = at - (took_ms or 0.0) / 1000
         self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, None, node, None, None, label, sent_at)
-        self.unreported_stats.log_request(method, shown_name, took_ms, response_length or 0)
+        self.unreported_stats.log_request(method, shown_name, took_ms, response_length)
         if failure is not None:
             self.unreported_stats.log_error(method, shown_name, failure.text)
         if (number := self.user_numbers.get(getcurrent())) is None:
@@ -257,6 +260,18 @@ class Meter:
         }
         stats.errors = {}
         return second, report
+
+
+def _plain_number(value: Any) -> float | None:
+    """Convert what the file reports as a number, such as NumPy's or a header's text; None if it is no finite one.
+    Otherwise it would fail only when a second is summed up or sent, as if by a bug of ours."""
+    if type(value) is int:
+        return value
+    try:
+        number = float(value)
+    except (TypeError, ValueError):
+        return None
+    return number if isfinite(number) else None
 
 
 def _request_body(response: Any) -> bytes:
