@@ -41,6 +41,8 @@ class Flaw(StrEnum):
     CLIENT_FAILURES = "client errors"
     STOPPED = "an early stop"
     FEW_SUCCESSES = "few successes"
+    MIXED_MEDIAN = "median of a mix"
+    """Only of the p50 of reads and writes together, which can jump from one kind to the other."""
 
 
 _FLAW_BY_BOTTLENECK = {

@@ -23,8 +23,7 @@ def side_on_new_nodes(
 ) -> OldOrNew | None:
     """Return the side that cold nodes may have slowed. ``saved`` are the other runs of the output folder."""
     if _warms_under_load(old, new):
-        old_s = _served_s(old, (*saved, *old, *new))
-        new_s = _served_s(new, (*saved, *old, *new))
+        old_s, new_s = _served_by_sides_s(old, new, saved)
         old_is_cold = _has_served_less(old_s, new_s)
         new_is_cold = _has_served_less(new_s, old_s)
     else:
@@ -42,10 +41,9 @@ def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Coll
         return ""
     own, others = (old, new) if side == "old" else (new, old)
     if _warms_under_load(old, new):
-        own_s = _served_s(own, (*saved, *old, *new))
-        others_s = _served_s(others, (*saved, *old, *new))
-        theirs = "the other side's is unknown" if others_s is None else f"the other side's had {others_s:,.0f} s"
-        return f"the {side} side began on cold nodes, after {own_s:.0f} s of load in saved runs ({theirs})"
+        own_s, others_s = _served_by_sides_s(own, others, saved)
+        theirs = "the other side's is unknown" if others_s is None else f"{others_s:,.0f} s before the other side"
+        return f"the {side} side's nodes may have been cold: saved runs show {own_s:.0f} s of load before it ({theirs})"
     text = f"the {side} side began on new nodes, {min(_known_ages_s(own)):.0f} s after their start"
     text = f"only {text}" if _known_ages_s(others) else f"{text} (the other side's age is unknown)"
     return f"{text}: such nodes can be several times slower for a minute"
@@ -61,27 +59,39 @@ def _has_served_less(own_s: float | None, other_s: float | None) -> bool:
     return other_s is None or own_s < other_s / 2
 
 
-def _served_s(side: Sequence[Manifest], saved: Collection[Manifest]) -> float | None:
+def _served_by_sides_s(
+    first: Sequence[Manifest], second: Sequence[Manifest], saved: Collection[Manifest]
+) -> tuple[float | None, float | None]:
+    """Return `_served_s` of both sides. The start of a user's nodes is often unknown, as on other machines. If that is
+    so on both sides, the nodes may have run all along, and the runs on the same endpoints count."""
+    loads = without_copies(run for run in (*saved, *first, *second) if run.kind in _KINDS_WITH_LOAD)
+    if any(run.cluster.demo or run.cluster.nodes_started is not None for run in (*first, *second)):
+        first = [run for run in first if run.cluster.nodes_started is not None]
+        second = [run for run in second if run.cluster.nodes_started is not None]
+    return _served_s(first, loads), _served_s(second, loads)
+
+
+def _served_s(side: Sequence[Manifest], loads: Sequence[Manifest]) -> float | None:
     """Return the seconds of load that the nodes had served when the side's middle run began to measure."""
     groups = {run.group for run in side if run.group}
-    loads = without_copies(run for run in saved if run.kind in _KINDS_WITH_LOAD)
     repeats = [run for run in loads if run.group in groups]
     served_s = [
         run.warmup_s + sum(_load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
         for run in without_copies([*side, *repeats])
-        if run.cluster.nodes_started is not None
     ]
     return median_low(served_s) if served_s else None
 
 
 def _ran_earlier_on_same_nodes(other: Manifest, run: Manifest) -> bool:
-    nodes_started = run.cluster.nodes_started
-    if nodes_started is None or other.cluster.nodes_started is None or other.started >= run.started:
+    if other.started >= run.started:
         return False
-    if other.cluster.nodes_started == nodes_started:
-        return True
-    is_close = abs(other.cluster.nodes_started - nodes_started) <= _START_TOLERANCE_S
-    return is_close and other.started > nodes_started and not set(other.cluster.nodes).isdisjoint(run.cluster.nodes)
+    own_start = run.cluster.nodes_started
+    other_start = other.cluster.nodes_started
+    shares_endpoint = not set(other.cluster.nodes).isdisjoint(run.cluster.nodes)
+    if own_start is None or other_start is None:
+        return shares_endpoint and other.started > (own_start or 0.0) and not other.cluster.demo
+    is_close = abs(other_start - own_start) <= _START_TOLERANCE_S and other.started > own_start
+    return other_start == own_start or (is_close and shares_endpoint)
 
 
 def _load_s(run: Manifest) -> float:

@@ -162,7 +162,7 @@ def _flaw_for(metric: ComparedMetric, sample: Sample) -> Flaw | ClusterIncident 
     if run.flaw is not None:
         return run.flaw
     if metric.name == "p50_us" and run.reads_ok and run.writes_ok:
-        return Flaw.FEW_SUCCESSES  # of one kind, or it would have its own median; that of a mix can jump
+        return Flaw.MIXED_MEDIAN
     successes = {"reads": run.reads_ok, "writes": run.writes_ok}.get(metric.name.partition("_")[0], MIN_SUCCESSES)
     return Flaw.FEW_SUCCESSES if successes < MIN_SUCCESSES else None
 

@@ -40,6 +40,8 @@ def test_confman_is_cold_under_a_minute_of_load_and_half_of_the_other_sides(old_
         pytest.param(run_on_nodes(10, 0, warmup_s=5.0), 20, id="with its warm-up"),
         pytest.param(run_on_nodes(10, 0.9), 15, id="another session's start time"),
         pytest.param(run_on_nodes(10, 0.9, nodes=("http://other:1",)), 0, id="another cluster"),
+        pytest.param(run_on_nodes(10, None), 15, id="a session that did not find the start"),
+        pytest.param(run_on_nodes(-500, None), 0, id="such a session before the start"),
         pytest.param(run_on_nodes(-500, -600), 0, id="before a restart"),
         pytest.param(run_on_nodes(200, 0), 0, id="a later run"),
         pytest.param(run_on_nodes(10, 0, kind="series"), 0, id="a series, whose steps count"),
@@ -51,7 +53,16 @@ def test_confman_is_cold_under_a_minute_of_load_and_half_of_the_other_sides(old_
 def test_which_saved_runs_have_loaded_the_nodes(earlier, served_s):
     copy = structs.replace(earlier, id="a copy of that run")
     text = new_nodes_text([run_on_nodes(100, 0)], [run_on_nodes(900, None)], [earlier, copy])
-    assert f"the old side began on cold nodes, after {served_s} s of load" in text
+    assert f"the old side's nodes may have been cold: saved runs show {served_s} s of load" in text
+
+
+@pytest.mark.parametrize(
+    ("earlier_s", "second_on", "side"), [(0, NODES, "old"), (60, NODES, None), (0, ("http://other:1",), None)]
+)
+def test_without_any_start_time_the_runs_on_the_same_endpoints_count(earlier_s, second_on, side):
+    earlier = run_on_nodes(0, None, duration_s=earlier_s)
+    second = run_on_nodes(200, None, nodes=second_on)
+    assert side_on_new_nodes([run_on_nodes(100, None)], [second], [earlier]) == side
 
 
 def test_sides_that_take_turns_on_the_same_nodes_are_alike():
@@ -104,4 +115,4 @@ def test_runs_that_are_not_compared_warm_the_nodes_too(tmp_path, earlier_s, verd
     assert document["verdict"] == verdict
     is_cold = verdict != "better"
     assert ("old side: began on cold nodes, which can be slower" in brief_notes(comparisons)) == is_cold
-    assert ("began on cold nodes" in document["comparisons"][0]["notes"][0]) == is_cold
+    assert ("may have been cold" in document["comparisons"][0]["notes"][0]) == is_cold
