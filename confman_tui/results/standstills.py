@@ -34,7 +34,7 @@ _AFTER_BURST = _CAUSES_AFTER_STANDSTILL | {Cause.NOT_REPLICATED, Cause.ERROR_STA
 """A cluster may also shed the overdue requests of an open loop."""
 
 
-class Disturbance(msgspec.Struct, frozen=True):
+class StandstillEffect(msgspec.Struct, frozen=True):
     """What a standstill explains of one second."""
 
     failures: int
@@ -73,7 +73,7 @@ class StandstillLog:
             if since < end and until > start
         ]
 
-    def add(self, sample: SecondSample) -> Disturbance | None:
+    def add(self, sample: SecondSample) -> StandstillEffect | None:
         """Add the next sample. Return None unless a standstill has disturbed it."""
         self._standstills += sample.standstills
         if not sample.lacks_worker:
@@ -93,7 +93,7 @@ class StandstillLog:
 
         causes = _AFTER_BURST if is_open_loop else _CAUSES_AFTER_STANDSTILL
         failures = sum(count for cause, count in sample.failed.items() if cause in causes)
-        return Disturbance(failures, self._observed_stall_s(sample))
+        return StandstillEffect(failures, self._observed_stall_s(sample))
 
     def _has_aftermath(self, sample: SecondSample) -> bool:
         """Return whether the sample began just after a standstill, or has a request that spans one."""
@@ -129,7 +129,7 @@ def unobserved_load(standstill: Period) -> Unobserved:
     return Unobserved(*standstill, Blindness.NOT_POLLED, failed_process=FailedProcess.LOAD)
 
 
-def with_observed_stall(sample: SecondSample, disturbance: Disturbance | None) -> SecondSample:
+def with_observed_stall(sample: SecondSample, disturbance: StandstillEffect | None) -> SecondSample:
     """Return the sample without the client stall that a standstill explains."""
     if disturbance is None:
         return sample

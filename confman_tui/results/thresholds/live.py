@@ -11,7 +11,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.election import Election
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
-from confman_tui.results.standstills import Disturbance
+from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.bounds import check_value, threshold_result
 from confman_tui.results.thresholds.evaluation import (
     check_against_result,
@@ -129,7 +129,7 @@ class LiveThresholds:
         outages: Sequence[float],
         elections: Sequence[Election],
         lacks_writes: bool = False,
-        disturbance: Disturbance | None = None,
+        disturbance: StandstillEffect | None = None,
     ) -> tuple[ThresholdOutcome, ...]:
         """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
         durations of write downtime so far in seconds, including an ongoing one. ``lacks_writes`` means that there was

@@ -16,7 +16,7 @@ from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.elections.election import Election
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ThresholdOutcome, ThresholdState
-from confman_tui.results.standstills import Disturbance
+from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.evaluation import election_value, threshold_value
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import MetricFamily
@@ -40,7 +40,7 @@ class ObservedSeconds:
         self._send_delay_s = 0.0
         self._not_started = 0
 
-    def add(self, sample: SecondSample, disturbance: Disturbance | None) -> None:
+    def add(self, sample: SecondSample, disturbance: StandstillEffect | None) -> None:
         """Add the next measured second, before the windows get it."""
         if disturbance is None:
             self._client_stall_s = max(self._client_stall_s, sample.client_stall_s or 0.0)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from confman_tui.core.percentiles import nearest_rank
 from confman_tui.load.metrics.histogram import LatencyCounts
 from confman_tui.load.run_model.sample import MIN_RATE_SAMPLE_S, OperationSample, SecondSample
-from confman_tui.results.standstills import Disturbance
+from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import (
     NamedRequests,
@@ -88,7 +88,7 @@ class RequestWindow:
             return None
         return self._served / self.observed_s, (self._served + self._cut_off + 1) / self.observed_s
 
-    def add(self, sample: SecondSample, disturbance: Disturbance | None = None) -> None:
+    def add(self, sample: SecondSample, disturbance: StandstillEffect | None = None) -> None:
         """Of a sample with a ``disturbance``, only the successes' number and the unexplained failures count."""
         ended = self._selected(sample)
         own = ended if sample.without_warmup is None else self._selected(sample.without_warmup)

@@ -9,7 +9,7 @@ from confman_tui.elections.election import Election
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
-from confman_tui.results.standstills import Disturbance
+from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
 from confman_tui.results.thresholds.text import threshold_failure_text
@@ -39,7 +39,12 @@ class ThresholdMonitor:
             self._emit_state(self._live_thresholds, ())
 
     def check_second(
-        self, sample: SecondSample, elections: Sequence[Election], disturbance: Disturbance | None, *, running: bool
+        self,
+        sample: SecondSample,
+        elections: Sequence[Election],
+        disturbance: StandstillEffect | None,
+        *,
+        running: bool,
     ) -> None:
         """Check one second's sample. ``running``: whether the run can still be aborted."""
         live = self._live_thresholds

@@ -7,7 +7,7 @@ from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
-from confman_tui.results.standstills import Disturbance
+from confman_tui.results.standstills import StandstillEffect
 
 
 class RunFailures:
@@ -27,7 +27,7 @@ class RunFailures:
         self._plan = plan
         self._oldest_in_flight_s = 0.0
 
-    def record(self, sample: SecondSample, disturbance: Disturbance | None = None) -> None:
+    def record(self, sample: SecondSample, disturbance: StandstillEffect | None = None) -> None:
         is_explained = disturbance is not None and disturbance.failures == sample.failures
         if sample.failed.get(Cause.RESET):
             self.consecutive_seconds_with_resets += 1

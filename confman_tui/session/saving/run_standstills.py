@@ -11,7 +11,7 @@ from confman_tui.core.periods import Period
 from confman_tui.load.metrics.saturation import GeneratorLimit, GeneratorSample, exceeded_limit
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
-from confman_tui.results.standstills import Disturbance, StandstillLog, unobserved_load
+from confman_tui.results.standstills import StandstillEffect, StandstillLog, unobserved_load
 from confman_tui.results.timeline.incident_text import unobserved_text
 from confman_tui.session.events import Level, NoticeGiven, Sink
 
@@ -26,7 +26,7 @@ class RunStandstills:
         self._writes = writes
         self._emit = emit
 
-    def record(self, sample: SecondSample) -> Disturbance | None:
+    def record(self, sample: SecondSample) -> StandstillEffect | None:
         """Add the next sample. Return None unless a standstill has disturbed it."""
         is_first = bool(sample.standstills) and not self._log.periods
         disturbance = self._log.add(sample)
