@@ -68,6 +68,18 @@ def _as_of_run_end(saved: SavedStatement) -> SavedStatement:
     return saved
 
 
+def with_late_resumption(finding: Finding, after_s: float) -> Finding:
+    """Return the finding with the same exit code, for writes that were seen to resume this long after the load."""
+    statements = list(finding.statements)
+    word = finding.brief
+    for position, saved in enumerate(statements):
+        if (found := WritesDidNotResume.read(saved)) is not None:
+            resumed = structs.replace(found, resumed_after_s=after_s)
+            statements[position] = resumed.saved()
+            word = resumed.word if position == 0 else word
+    return replace(finding, statements=tuple(statements), brief=word)
+
+
 def _is_known_to_fail(member: MemberHealth) -> bool:
     return member.works is False and member.role is not Role.REMOVED and not member.evidence.conflict
 

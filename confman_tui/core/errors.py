@@ -135,6 +135,7 @@ class Reason(StrEnum):
     WRITES_NOT_CHECKED = "writes not judged"
     """The value is that of released files; people see `label_of` it."""
     WRITES_DID_NOT_RESUME = "writes did not resume"
+    WRITES_RESUMED_LATE = "writes resumed after the load"
     REQUESTS_FAILED = "requests failed"
     NOT_OBSERVED = "not observed"
     NODE_CRASHED = "node crashed"

@@ -159,3 +159,9 @@ class WritesDidNotResume(Statement, frozen=True):
     kind = "writes_did_not_resume"
     seconds: float
     why: str | None
+    resumed_after_s: float | None = None
+    """How long after the load's end writes resumed, if that was seen."""
+
+    @property
+    def word(self) -> Reason:
+        return Reason.WRITES_DID_NOT_RESUME if self.resumed_after_s is None else Reason.WRITES_RESUMED_LATE

@@ -15,7 +15,7 @@ from confman_tui.settings.faults.kinds import FaultKind
 
 OWN_STALL_CAUSE = "not caused by the cluster: this program was stalled"
 """The `Outage.cause` if this program stood still for most of the outage."""
-_LATE_ACK_S = 0.5
+LATE_ACK_S = 0.5
 """Writes that resume this soon after the load's end did so with its last requests."""
 
 
@@ -113,7 +113,7 @@ class Outage:
         return self.start + (self.start_uncertainty_s or self.uncertainty_s) + SAME_ONSET_S < at
 
     def outlasts(self, load_ended: float) -> bool:
-        return self.lasting or self.latest_end > load_ended + _LATE_ACK_S
+        return self.lasting or self.latest_end > load_ended + LATE_ACK_S
 
     @property
     def end(self) -> float:

@@ -155,7 +155,7 @@ def log_line_of(
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_text(fault, names), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
-            return _downtime_line(window, window.end)
+            return _downtime_line(window, window.end, outlasted_load=event.outlasted_load)
         case WindowRevised():
             return _revised_downtime_line(event, now)
         case DowntimeDiagnosed(changes_causes=True):
@@ -265,13 +265,14 @@ def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
     return f"{what} {'starts' if one else 'start'} {when}"
 
 
-def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
+def _downtime_line(window: WriteWindow, end: float, *, outlasted_load: bool) -> EventLine | None:
     """Describe a downtime that has ended; None if it only continues a run of slow acknowledgements."""
     reason = window.reason
     if reason is not None and reason.continues and len(window.parts) < 2:
         return None
     at_least = "at least " if window.unobserved_s else ""
-    text = f"writes resumed after {at_least}{numbers.seconds(window.seconds or 0.0)} of downtime"
+    when = "after the load, ending" if outlasted_load else "after"
+    text = f"writes resumed {when} {at_least}{numbers.seconds(window.seconds or 0.0)} of downtime"
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
     if why := downtime_reason_text(window):
         text += f": {why}"

@@ -105,9 +105,16 @@ class ErrorRepeatedWording(Wording[ErrorRepeated]):
 
 class WritesDidNotResumeWording(Wording[WritesDidNotResume]):
     advice = Advice.to_look_at_nodes(Reason.WRITES_DID_NOT_RESUME, follows_from_fault=True)
+    resumed_late = Advice.to_look_at_nodes(Reason.WRITES_RESUMED_LATE, follows_from_fault=True)
 
     def sentence(self, found: WritesDidNotResume, names: NodeNames) -> str:
-        return f"no write was accepted in the last {found.seconds:.1f} s{in_brackets(found.why)}"
+        text = f"no write was accepted in the last {found.seconds:.1f} s"
+        if found.resumed_after_s is not None:
+            text += f" of the load, nor until {found.resumed_after_s:.1f} s after the load"
+        return text + in_brackets(found.why)
+
+    def advice_on(self, found: WritesDidNotResume, context: AdviceContext) -> Advice:
+        return self.advice if found.resumed_after_s is None else self.resumed_late
 
 
 class LongDowntimeWording(Wording[LongDowntime]):

@@ -10,7 +10,7 @@ from confman_tui.storage.files.scenario_json import result_from
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.session import run_command
-from tests.support.timed_cluster import TimedCluster, all_fail, constant, every, one_hangs
+from tests.support.timed_cluster import TimedCluster, all_fail, all_hang, constant, every, one_hangs
 
 pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
@@ -55,6 +55,16 @@ async def test_writes_that_did_not_resume_keep_their_exit_code():
     refuses = all_fail(0.5, 11, otherwise=0.02)
     ended = await run_on(refuses, f"--scenario write-10u {limits('downtime.max<30s')}", refuses)
     assert (states(ended), ended.exit_code) == (["inconclusive"], 4)
+    assert "writes did not resume" in words(ended)
+
+
+async def test_writes_that_resume_after_the_load_are_not_said_to_have_stayed_down():
+    hangs = all_hang(0.5, 7, otherwise=0.02)
+    ended = await run_on(hangs, "--scenario write-10u --rate 20", hangs)
+    (reason,) = verdict_of(ended.result).failures
+    assert (reason.word, ended.exit_code) == ("writes resumed after the load", 4)
+    assert "writes resumed after the load" in ended.stderr
+    assert "did not resume" not in ended.stdout + ended.stderr
 
 
 async def test_downtime_whose_end_was_seen_is_exact_while_the_stall_was_cut_off():

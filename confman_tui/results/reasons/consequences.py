@@ -20,6 +20,7 @@ _OF_A_LOST_QUORUM = frozenset(
     {
         Reason.WRITES_NOT_CHECKED,
         Reason.WRITES_DID_NOT_RESUME,
+        Reason.WRITES_RESUMED_LATE,
         Reason.REQUESTS_FAILED,
         Reason.NO_SUCCESS,
         Reason.NO_ROUND_CHECKED,

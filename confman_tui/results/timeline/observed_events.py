@@ -61,6 +61,8 @@ class WindowClosed:
     """A period of write downtime has ended."""
 
     window: WriteWindow
+    outlasted_load: bool = False
+    """Whether it began under a run's load, and ended after that load."""
 
 
 @dataclass(frozen=True, slots=True)

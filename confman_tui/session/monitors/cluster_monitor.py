@@ -19,6 +19,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode
+from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
@@ -275,7 +276,7 @@ class Monitor:
         view = self.view
         name_of = self.node_names
         names_by_state: dict[str, list[str]] = {}
-        for node in view.nodes:
+        for node in as_shown(view).nodes:
             state = STATE_TEXT[node.state] + (f" ({node.detail})" if node.detail else "")
             names_by_state.setdefault(state, []).append(name_of(node.node))
         parts = [f"{' and '.join(names)} {state}" for state, names in names_by_state.items()]

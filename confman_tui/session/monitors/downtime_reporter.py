@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import replace
+from math import inf
 from typing import TYPE_CHECKING
 
 from confman_tui.checks.recorder import HistoryRecorder
@@ -11,6 +12,7 @@ from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.clock import Clock
 from confman_tui.core.periods import covered_s
+from confman_tui.results.disruptions import LATE_ACK_S
 from confman_tui.results.timeline.observed_events import WindowClosed, WindowRevised, WritesAcknowledged
 from confman_tui.results.timeline.roles import MAX_RECORDS
 
@@ -23,6 +25,7 @@ class DowntimeReporter:
 
     def __init__(self, recorder: HistoryRecorder, emit: Sink, clock: Clock) -> None:
         self.ongoing: WriteWindow | None = None
+        self._load_ended_at = -inf
         self._recorder = recorder
         self._emit = emit
         self._clock = clock
@@ -33,6 +36,9 @@ class DowntimeReporter:
     def record_freeze(self, start: float, end: float) -> None:
         """Record that this process's event loop was noticeably blocked in this period."""
         self._freezes.append((start, end))
+
+    def record_end_of_load(self, at: float) -> None:
+        self._load_ended_at = at
 
     def report(self, drained: WriteActivity, acknowledging_nodes: tuple[str, ...]) -> None:
         was_open = self.ongoing is not None
@@ -50,7 +56,8 @@ class DowntimeReporter:
         for window in drained.revised:
             self._emit(WindowRevised(self._keep(window)))
         for window in drained.closed:
-            self._emit(WindowClosed(self._keep(window)))
+            outlasted_load = window.start < self._load_ended_at < (window.end or inf) - LATE_ACK_S
+            self._emit(WindowClosed(self._keep(window), outlasted_load))
 
     def _keep(self, window: WriteWindow) -> WriteWindow:
         """Store the period, with the time for which this program stood still in it, and return it."""

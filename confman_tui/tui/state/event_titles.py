@@ -59,6 +59,8 @@ def _cluster_titles(event: events.Event, names: NodeNames) -> Titles:
             return _fact_titles(fact, names)
         case events.HealthChanged():
             return _health_titles(event, Phrasing(name_of=names))
+        case events.WindowClosed(outlasted_load=True):
+            return ("writes resumed after the load", "writes resumed late")
         case events.WindowClosed():
             return ("writes resumed",)
         case events.WindowRevised():
