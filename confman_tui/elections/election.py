@@ -77,7 +77,7 @@ class Election:
     """Reads served between origin and the first acknowledged write."""
     reads_failed: int = 0
     recover90_s: float | None = None
-    """Seconds until throughput was back at 90 % of the rate before the election."""
+    """Seconds until the load's writes were back at 90 % of their rate before the election."""
     writes_missed: float | None = None
     """How many fewer writes succeeded until `recover90_s` than at the rate before the election."""
     writes_from_poll: bool = False
@@ -108,6 +108,8 @@ class Election:
     was_deposed: bool = False
     """Whether the old leader is known to have stopped leading: it stepped down, was killed, or a node won. Without
     terms, only this tells its return from a stall."""
+    recover90_at_least_s: float | None = None
+    """A lower bound of `recover90_s`, if throughput was not seen to come back. None without an earlier rate."""
 
     @property
     def is_restart(self) -> bool:

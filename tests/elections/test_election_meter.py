@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.cluster.downtime.ack_history import AckHistory
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import Fault
@@ -305,12 +306,31 @@ def test_recovery_waits_for_nine_tenths_and_a_change_of_load_ends_the_waiting():
 
     replay = half_speed_until(20.0)
     assert [one.recover90_s for one in replay.run(until=EPOCH + 19)] == [None]
-    replay.meter.load_changed(EPOCH + 20)
+    replay.meter.set_load_stop(EPOCH + 15)
+    (given_up,) = replay.meter.load_changed(EPOCH + 20)
+    assert (given_up.recover90_s, given_up.recover90_at_least_s) == (None, pytest.approx(8.0))
     for n in range(200):
         replay.stream.started(EPOCH + 20 + n * 0.02)
         acknowledge(replay.stream, EPOCH + 20 + n * 0.02 + 0.001, EPOCH + 20 + n * 0.02)
     replay.stream.drain(EPOCH + 25)
     assert replay.meter.tick(EPOCH + 25) == ()
+
+
+def test_a_locustfiles_throughput_is_back_only_once_it_has_reported_its_writes():
+    replay = Replay()
+    replay.faults = [Fault(FaultKind.KILL, A, EPOCH + 5.0)]
+    cluster(replay, [(0.0, led_by(A, 1)), (5.0, {A: "ConnectError"}), (6.0, led_by(B, 2, B, C))], 8.0)
+    replay.writes(EPOCH, EPOCH + 5, 0.05)
+    replay.writes(EPOCH + 5, EPOCH + 6, 0.05, served=False)
+    replay.writes(EPOCH + 6, EPOCH + 8, 0.05)
+    assert len(replay.run(until=EPOCH + 7)) == 1
+    history = replay.stream.history = AckHistory()
+    first_bin = round(EPOCH * 10)
+    history.add_of_locustfile({first_bin + n: 5 for n in range(50)}, EPOCH + 9)
+    assert replay.meter.tick(EPOCH + 12) == ()
+    history.add_of_locustfile({first_bin + n: 5 for n in range(90, 120)}, EPOCH + 12)
+    (election,) = replay.meter.tick(EPOCH + 12.5)
+    assert election.recover90_s == pytest.approx(4.0, abs=0.11)
 
 
 def test_a_load_that_begins_in_an_outage_can_not_recover_to_what_was_before():

@@ -81,7 +81,7 @@ class Replay:
             elif kind == 4:
                 self.meter.add_reads(*what)
             elif kind == 6:
-                self.meter.load_changed(what)
+                reported += self.meter.load_changed(what)
             else:
                 self.stream.drain(at)
                 reported += self.meter.tick(at)

@@ -9,16 +9,17 @@ from typing import Protocol
 
 from confman_tui.cluster.downtime.write_stream import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S, rate_before, recovered_at
+from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, Fact, FactKind, Poll
 from confman_tui.cluster.unobserved import UnobservedTime
 from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.cause import CauseDiagnosis, ResponseLog
 from confman_tui.elections.tracking.open_election import ElectionStep, OpenElection
+from confman_tui.elections.tracking.throughput_back import earlier_rate, with_throughput_back
 from confman_tui.elections.tracking.unobserved_steps import without_unobserved_steps
 
 RECOVERY_LIMIT_S = 60.0
-"""How long to wait for throughput to recover after an election; after that the recovery time stays unknown."""
+"""How long to wait for throughput to recover after an election; after that only a lower bound is known."""
 FOLLOWING_LIMIT_S = 10.0
 """How long to wait, once the new leader serves, for all nodes to follow it and for the first write."""
 
@@ -51,7 +52,8 @@ class ElectionMeter:
     that comes back by itself counts too. A second fault, or a leader that falls before any write was acknowledged,
     belongs to the same election, unless that began with a handover.
 
-    `on_fact` and `tick` return each election twice: when it is over, and when its recovery is known.
+    `on_fact` and `tick` return each election twice: when it is over, and when its recovery is known or no
+    longer waited for.
     """
 
     def __init__(
@@ -83,15 +85,25 @@ class ElectionMeter:
         self._agreed_leader: tuple[str, float] | None = None
         self._reads: deque[tuple[float, float, int, int]] = deque(maxlen=_MAX_READ_INTERVALS)
         self._load_since = float("-inf")
+        self._load_stopped_at = inf
         self._undisturbed_since = float("-inf")
 
-    def load_changed(self, at: float) -> None:
-        """Record a change in the number of writers: throughput before and after can't be compared."""
+    def load_changed(self, at: float) -> tuple[Election, ...]:
+        """Record a change in the number of writers: throughput before and after can't be compared. Return the election
+        whose recovery is then no longer waited for."""
+        opened = self._open_election
+        given_up: tuple[Election, ...] = ()
+        if opened is not None and opened.ended is not None:
+            given_up = self._measure_recovery(opened, at, is_last_chance=True)
+        elif opened is not None:
+            opened.steady_load_since = at
         self._load_since = at
-        if self._open_election is None or self._open_election.ended is not None:
-            self._open_election = None
-        else:
-            self._open_election.steady_load_since = at
+        self._load_stopped_at = inf
+        return given_up
+
+    def set_load_stop(self, at: float | None) -> None:
+        """Record since when the load only waits for its last responses; None while it goes on."""
+        self._load_stopped_at = inf if at is None else at
 
     def add_reads(self, start: float, end: float, ok: int, failed: int) -> None:
         """Record the reads that ended in [start, end). An election gets the share that overlaps it in time."""
@@ -194,6 +206,8 @@ class ElectionMeter:
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
                 opened.last_lost_at = step.at if node == opened.old_leader else opened.last_lost_at
                 return ()
+        elif opened is not None:
+            ended = self._measure_recovery(opened, step.at - step.uncertainty, is_last_chance=True)
         known = fact.term if fact.term is not None else self._term
         lost_seen = max(fact.at, fact.seen)
         if self._view is not None and all(one.node != node for one in self._view.nodes):
@@ -279,26 +293,29 @@ class ElectionMeter:
         open_election.ended = self._measure(open_election)
         self._first_failures.append((open_election.origin, open_election.first_failure))
         first = open_election.ended.first_write_s
+        if earlier_rate(open_election.ended, self._writes.history, open_election.steady_load_since) is not None:
+            open_election.ended = replace(open_election.ended, recover90_at_least_s=first or 0.0)
         self._undisturbed_since = now if first is None else open_election.origin + first
         return (*self._finish_handovers(inf), open_election.ended)
 
-    def _measure_recovery(self, open_election: OpenElection, now: float) -> tuple[Election, ...]:
+    def _measure_recovery(
+        self, open_election: OpenElection, now: float, *, is_last_chance: bool = False
+    ) -> tuple[Election, ...]:
+        """Return the election once throughput is back or, when the waiting ends, if it has been away for long."""
         ended = open_election.ended
         assert ended is not None
-        first = ended.first_write_s
-        if first is None or now - (open_election.origin + first) > RECOVERY_LIMIT_S + MAX_MEASURING_SPAN_S:
-            self._open_election = None
-            return ()
         history = self._writes.history
-        outage = open_election.origin + min(0.0, first - (ended.without_writes_s or 0.0))
-        rate = rate_before(history, outage, open_election.steady_load_since)
-        if rate is None:
+        rate = earlier_rate(ended, history, open_election.steady_load_since)
+        if ended.first_write_s is None or rate is None:
             self._open_election = None
             return ()
-        at = recovered_at(history, open_election.origin + first, rate, now - LATE_REPORT_WAIT_S)
-        if at is None:
+        is_last_chance |= now - (ended.origin + ended.first_write_s) > RECOVERY_LIMIT_S + MAX_MEASURING_SPAN_S
+        known_until = min(now - LATE_REPORT_WAIT_S, self._load_stopped_at)
+        found = with_throughput_back(ended, history, rate, known_until)
+        if found.recover90_s is None and not is_last_chance:
             return ()
         self._open_election = None
-        seconds = at - open_election.origin
-        missed = rate * seconds - history.count_between(open_election.origin, at)
-        return (replace(self._measure(open_election), recover90_s=seconds, writes_missed=max(0.0, missed)),)
+        if found.recover90_at_least_s == ended.first_write_s:
+            return ()
+        measured = replace(self._measure(open_election), writes_missed=found.writes_missed)
+        return (replace(measured, recover90_s=found.recover90_s, recover90_at_least_s=found.recover90_at_least_s),)

@@ -19,7 +19,7 @@ def without_unobserved_steps(
 ) -> Election:
     """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
     fault explains the election, and also nodes that don't respond. So does a ``first_failure``, which was observed."""
-    election = _without_unobserved_downtime(election, unobserved)
+    election = _without_unobserved_recovery(_without_unobserved_downtime(election, unobserved), unobserved)
     steps: dict[str, float | None] = {step: getattr(election, step) for step in _ELECTION_STEPS}
     end = election.origin + max(filter(None, steps.values()), default=0.0)
     gaps = unobserved.of_cluster(election.origin - _CAUSE_LOOK_BACK_S, end)
@@ -40,11 +40,15 @@ def _without_unobserved_downtime(election: Election, unobserved: UnobservedTime)
     """While this program stalls, its writes don't find the new leader."""
     if not own_stalls_among(unobserved.of_cluster(election.origin, election.origin + (election.first_write_s or 0.0))):
         return election
-    return replace(
-        election,
-        first_write_s=None,
-        without_writes_s=None,
-        write_uncertainty_s=0.0,
-        recover90_s=None,
-        writes_missed=None,
-    )
+    return replace(election, first_write_s=None, without_writes_s=None, write_uncertainty_s=0.0)
+
+
+def _without_unobserved_recovery(election: Election, unobserved: UnobservedTime) -> Election:
+    """Keep only a lower bound of the time until throughput was back, if this program stalled before that."""
+    seconds = election.recover90_at_least_s if election.recover90_s is None else election.recover90_s
+    if seconds is None:
+        return election
+    until = election.origin + seconds
+    if not own_stalls_among(unobserved.of_cluster(election.origin, until)):
+        return election
+    return replace(election, recover90_s=None, recover90_at_least_s=election.first_write_s or 0.0, writes_missed=None)

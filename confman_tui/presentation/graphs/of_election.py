@@ -228,6 +228,8 @@ def _notes(election: Election, explanation: str, name_of: NodeNames) -> Iterator
         missed = round(election.writes_missed or 0.0)
         cost = f"; about {counted(missed, 'write')} missed" if missed else ""
         yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}{cost}."
+    elif (not_back_s := election.recover90_at_least_s or 0.0) > (election.first_write_s or 0.0) + _USUAL_RAMP_S:
+        yield f"Throughput was not back at 90 % after {seconds(not_back_s)}."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:

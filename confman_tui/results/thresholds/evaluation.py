@@ -43,6 +43,7 @@ _SEVERITY = {
     ThresholdState.FAILED: 4,
 }
 _NO_WRITES = "not measured without writes or a --probe interval"
+_THROUGHPUT_NOT_BACK = "throughput was not seen to come back"
 _REQUEST_NOUNS: dict[Selection, str] = {
     RequestGroup.READS: "read",
     RequestGroup.WRITES: "write",
@@ -172,6 +173,8 @@ def check_elections(threshold: Threshold, elections: Sequence[Election], missed:
         why = "the causes of its elections were not checked" if by_cause else "no election showed this step"
         return check_value(threshold, None, why)
     checked = check_value(threshold, value)
+    if any(_is_lower_bound(threshold, election) for election in elections):
+        return as_lower_bound(threshold, checked, _THROUGHPUT_NOT_BACK)
     if missed == 0:
         return checked
     highest = math.inf if missed is None or threshold.definition.field else value + missed
@@ -287,8 +290,18 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
         return None if counts is None else float(counts[ElectionCause(threshold.aggregation)])
     if not threshold.definition.field:
         return float(len(counted))
-    steps = [value for election in counted if (value := getattr(election, threshold.definition.field)) is not None]
+    steps: list[float] = []
+    for election in counted:
+        field = "recover90_at_least_s" if _is_lower_bound(threshold, election) else threshold.definition.field
+        if (seconds := getattr(election, field)) is not None:
+            steps.append(seconds)
     return aggregate(steps, threshold.aggregation, threshold.as_percentile)
+
+
+def _is_lower_bound(threshold: Threshold, election: Election) -> bool:
+    """Return whether the threshold is on the time until throughput was back, and the election has only a bound."""
+    is_on_throughput = threshold.definition.field == "recover90_s"
+    return is_on_throughput and not election.stalled and election.recover90_at_least_s is not None
 
 
 def _verification_value(

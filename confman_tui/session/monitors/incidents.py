@@ -237,6 +237,10 @@ class IncidentTracker(ChangeListener):
     def on_sample(self, sample: SecondSample) -> None:
         for start, end, ok, failed in sample.reads_within:
             self._election_meter.add_reads(start, end, ok, failed)
+        self._election_meter.set_load_stop(sample.stopped_at)
+        if sample.named:  # a locustfile's writes are only counted, and not reported one by one
+            writes_by_slice = {part.number: part.writes_ok for part in sample.slices}
+            self._monitor.recorder.stream.history.add_of_locustfile(writes_by_slice, sample.end)
         self.stalls.add(sample)
         self._report_elections_with_client_stalls(final=False)
 
@@ -252,7 +256,7 @@ class IncidentTracker(ChangeListener):
     def load_changed(self) -> None:
         """Note that writers started or stopped, so that throughput before and after is not compared."""
         at = self._clock()
-        self._election_meter.load_changed(at)
+        self._report_elections(self._election_meter.load_changed(at))
         self._stalled_write_counter.load_ended = True
         self.stalls.mark_load_ended()
         self._report_elections_with_client_stalls(final=True)

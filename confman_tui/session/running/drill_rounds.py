@@ -253,7 +253,7 @@ class _RoundRunner:
         if not await self._wait_for_writes(cycle, resumed):
             return False
         if host.election_of(cycle.fault) is not None and not self._have_writes_resumed_unobserved(cycle):
-            await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
+            await self._wait_for(lambda: not election_has("recover90_at_least_s"), plan.throughput_limit_s)
         if host.ongoing_downtime is None or plan.power_cut:
             return True
         # Writes have stopped again. An undo might end this downtime, which would then look shorter than it is.
@@ -372,6 +372,8 @@ class _RoundRunner:
             recovered_s = max(election.first_write_s or 0.0, election.recover90_s or 0.0)
         end = min(origin + min(recovered_s + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), self._host.now() - WRITES_LAG_S)
         bins = self._writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
+        if not any(writes for _, writes in bins):  # the load only reads
+            bins = self._writes.history_with_probe.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
         return tuple((round(at - origin, 3), writes) for at, writes in bins)
 
     def _outages_ended_since(self, since: float) -> list[MeasuredDowntime]:

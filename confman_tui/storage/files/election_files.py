@@ -64,6 +64,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
         "explanation": explanation_text(election, names),
         "diagnosis": diagnosis_document(election.diagnosis, names, election_advice_text(election)),
         "restart_away_s": rounded(election.restart_away_s),
+        "recover90_at_least_s": rounded(election.recover90_at_least_s),
         "has_others_stall": election.has_others_stall,
         "was_deposed": election.was_deposed,
         "events": to_json(election.events),

@@ -48,7 +48,7 @@ _KEYS = {
         " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
         " stall_unfinished missed_elections unobserved_writes_s write_pauses_s lower_bounds"
         " reads_failed writes_failed is_trial recorded_findings named_histograms file_error task_errors shape_users"
-        " locustfile_exit_code locust_exit_code errors_accepted reset_ignored poll_timeout_s"
+        " locustfile_exit_code locust_exit_code errors_accepted reset_ignored poll_timeout_s ok_after_window shortfall"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -57,7 +57,8 @@ _KEYS = {
         "claim_s serving_s agree_s first_write_s without_writes_s uncertainty_s write_uncertainty_s "
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users "
-        "explanation diagnosis restart_away_s has_others_stall was_deposed events context injected_fault"
+        "explanation diagnosis restart_away_s has_others_stall was_deposed events context injected_fault "
+        "recover90_at_least_s"
     ),
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (

@@ -36,6 +36,7 @@ class _Servers(Whole):
         if method != "GET":
             if model.write_delay_s:
                 await asyncio.sleep(model.write_delay_s)
+                is_ready = model.is_ready(node.url, model.now())
             if model.now() < model.writes_hang_until:
                 await asyncio.sleep(model.writes_hang_until - model.now())
             if not is_ready or model.now() < model.writes_fail_until:
