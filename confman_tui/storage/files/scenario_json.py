@@ -187,6 +187,7 @@ def unobserved_document(interval: Unobserved) -> dict[str, Any]:
         "asleep_s": rounded(interval.asleep_s),
         "stalled_by": str(interval.stalled_by),
         "failed_process": str(interval.failed_process),
+        "had_errors": interval.had_errors,
     }
 
 
