@@ -10,6 +10,7 @@ import msgspec
 from confman_tui.core.text.numbers import counted
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Evidence as Evidence
+from confman_tui.presentation.graphs.change_bars import ChangeBars
 from confman_tui.presentation.graphs.graph import Graph, TimeGraphs
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
@@ -196,6 +197,8 @@ class Section:
     """Whether a brief page has the ``lead``, even without a table."""
     min_rows: int = 0
     """How many of the ``brief`` events stay, however long the page is: one, if it explains an election."""
+    bars: ChangeBars | None = None
+    """Replaces the table in every output that can draw, and comes before the page's warnings."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:

@@ -200,7 +200,7 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     assert code == 8, text
     assert text.startswith("worse: writes are up to 7.2× slower\n")
     assert re.findall(r"(?m)^(\S+)(?: +[\d,.]+→[\d,.]+){3} ", text) == list(ALL)
-    assert re.search(r"(?m)^write-1u .* no verdict: few successes$", text)
+    assert re.search(r"(?m)^write-1u .*× \? few successes$", text)
     assert command(capsys, "compare --fail-on worse") == (code, text)
     assert len(text.splitlines()) <= 24
     assert command(capsys, f"compare {old.id} {new.id}")[1] in text

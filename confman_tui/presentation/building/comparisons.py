@@ -7,11 +7,14 @@ from dataclasses import replace
 from functools import partial
 from itertools import compress
 
+import msgspec
+
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import expected_reads_text
 from confman_tui.presentation.building.ci_cases import cases_of_failures
+from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
@@ -20,13 +23,13 @@ from confman_tui.presentation.tables import comparison_notes
 from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import overall_answer, shortfall_text
+from confman_tui.results.comparison.answer import factor_text, overall_answer
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_answer
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
-from confman_tui.results.comparison.model import MetricComparison, RunComparison
+from confman_tui.results.comparison.model import MetricComparison, RunComparison, UncomparedRows
 from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
@@ -51,29 +54,42 @@ def comparison_page(
     dashboard's key that resets the data, if it has one."""
     warnings = remark_fields(_comparison_warnings(comparisons, problems, reset_key))["warnings"]
     room = max(0, comparison_notes.MAX_BRIEF_NOTES - len(warnings))
-    notes = [f"· {text}" for text in comparison_notes.brief_notes(comparisons)[:room]]
-    sections = [Section.main(replace(overview_table(comparisons), notes=notes))]
+    sections = [_overview_section(comparisons, problems, max_notes=room)]
     if len(comparisons) > 1:
-        about = [*comparison_notes.sides_texts(comparisons), comparison_notes.pointer_to_ab(comparisons)]
-        sections.append(Section.main(Table("", (), (), about)))
+        sections.append(Section.main(Table("", (), (), comparison_notes.sides_texts(comparisons))))
     differed = NO_TABLE
     for comparison in comparisons:
         if (table := _differing_settings_table(comparison)) != differed:
             differed = table
             sections.append(Section(table, place="wide"))
         sections.append(_scenario_section(comparison, is_alone=len(comparisons) == 1, with_graphs=with_graphs))
-    sections.append(Section(Table("Notes", (), (), comparison_notes.full_notes(comparisons)), place="wide"))
+    notes = comparison_notes.full_notes(comparisons)
+    sections.append(Section(Table("Notes", (), (), notes), place="wide"))
     sections.append(Section(_runs_table(comparisons), place="wide"))
-    legend = Table("", (), (), words.legend_lines(comparisons))
-    sections.append(Section.main(legend) if len(comparisons) == 1 else Section(legend, place="wide"))
+    legend = [*words.legend_lines(comparisons), comparison_notes.pointer_to_ab(comparisons)]
+    sections.append(Section(Table("", (), (), legend), place="wide"))
     head = _answer_headline(comparisons, problems)
     return ResultPage(_comparison_title(comparisons), head, warnings=warnings, sections=tuple(sections))
 
 
-def overview_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
-    """Build a page of only the answer and the rows, with which `comparison_page` begins too."""
-    rows = Section.main(overview_table(comparisons))
-    return ResultPage(_comparison_title(comparisons), _answer_headline(comparisons, problems), sections=(rows,))
+def overview_page(
+    comparisons: Sequence[RunComparison], problems: Sequence[str] = (), *, last_line: str = ""
+) -> ResultPage:
+    """Build a page of only the answer and the bars, with which `comparison_page` begins too."""
+    rows = _overview_section(comparisons, problems, max_notes=0)
+    head = _answer_headline(comparisons, problems)
+    footer = (last_line,) if last_line else ()
+    return ResultPage(_comparison_title(comparisons), head, sections=(rows,), footer=footer)
+
+
+def _overview_section(comparisons: Sequence[RunComparison], problems: Sequence[str], max_notes: int) -> Section:
+    def with_notes(table: Table, notes: Sequence[str]) -> Table:
+        return replace(table, notes=[f"· {text}" for text in notes[:max_notes]])
+
+    table = with_notes(overview_table(comparisons, problems), comparison_notes.brief_notes(comparisons))
+    bars = overview_bars(comparisons, problems)
+    bars = msgspec.structs.replace(bars, numbers=with_notes(bars.numbers, bars.numbers.notes))
+    return replace(Section.main(table), bars=bars if bars.bars else None)
 
 
 def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> Headline:
@@ -120,7 +136,8 @@ def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequenc
         for comparison in comparisons
         if comparison.not_comparable
     ]
-    doubts += [(replace(ON_UNLIKE_RUNS, text=""), "", text) for text in problems]  # each has its own remedy
+    beyond_rows = [text for text in problems if not (isinstance(text, UncomparedRows) and text.is_one_sided)]
+    doubts += [(replace(ON_UNLIKE_RUNS, text=""), "", text) for text in beyond_rows]  # each has its own remedy
     return [
         Remark(advice.label, "warning", text, advice.text, where=where if len(comparisons) > 1 else "")
         for advice, where, text in doubts
@@ -152,7 +169,7 @@ def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wi
         (
             words.metric_title(row.metric),
             *words.value_texts(row),
-            *(words.change_text(row), words.interval_text(row), _verdict_cell(row)),
+            *(words.change_text(row), words.interval_text(row), _verdict_cell(row, comparison)),
         )
         for row in comparison.metrics
     ]
@@ -163,8 +180,11 @@ def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wi
     return Section(table, table, "wide", lead, tuple(comparison_graphs(comparison)) if with_graphs else ())
 
 
-def _verdict_cell(row: MetricComparison) -> str:
-    return shortfall_text(row.ratio) if row.ratio and not row.ratio.is_large else str(row.verdict)
+def _verdict_cell(row: MetricComparison, comparison: RunComparison) -> str:
+    """Leave out a verdict that all rows share, which is above the table."""
+    if row.ratio and not row.ratio.is_large:
+        return f"within the noise of {factor_text(row.ratio.needed)}"
+    return "" if words.is_undecided(comparison) else str(row.verdict)
 
 
 def _differing_settings_table(comparison: RunComparison) -> Table:

@@ -10,7 +10,7 @@ import msgspec
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.commands.paired_runs import compare_all
-from confman_tui.presentation.page import ResultPage, Section
+from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables.comparison_notes import sides_title
 from confman_tui.results.comparison.model import ComparisonNote, NotComparableError, NoteRank, RunComparison
 from confman_tui.results.formatting import one_line
@@ -90,9 +90,8 @@ def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultP
         return None
     if len({run.manifest.cluster.name for run in compared.runs}) > 1:
         return None
-    page = overview_page(compared.comparisons, compared.problems)
-    rows = replace(page.sections[0].table, notes=[f"suites: {sides_title(compared.comparisons)}"])
-    return replace(page, sections=(Section.main(rows),))
+    sides = f"suites: {sides_title(compared.comparisons)}"
+    return overview_page(compared.comparisons, compared.problems, last_line=sides)
 
 
 def suite_and_candidates(store: RunStore, suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:

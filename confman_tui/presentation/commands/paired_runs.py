@@ -54,7 +54,7 @@ def compare_all(
         if alone := list(dict.fromkeys(_key_text(key) for key in runs if key not in others)):
             reason = f"only on the {side} side"
             text = f"{reason}, so not compared: {one_line(', '.join(sorted(alone)), 400)}; run that on both sides"
-            problems.append(UncomparedRows(text, alone, reason))
+            problems.append(UncomparedRows(text, alone, reason, is_one_sided=True))
     if not comparisons:
         raise UsageError("; ".join(problems) or "there is nothing to compare")
     return sorted(comparisons, key=lambda comparison: comparison.old.started), problems

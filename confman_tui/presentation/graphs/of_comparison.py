@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.presentation.graphs.graph import Axis, Graph, Line
-from confman_tui.presentation.graphs.of_latency import distribution_graph, histogram_graph, percentile_graph
+from confman_tui.presentation.graphs.of_latency import compared_percentiles_graph, histogram_graph, percentile_graph
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, SignificanceTest
 from confman_tui.results.comparison.text import DISPLAY_DIVISORS, DISPLAY_UNITS, format_value
@@ -40,10 +40,10 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
 
 
 def overview_graph(comparison: RunComparison) -> Graph | None:
-    """Plot both sides' latency distributions; of drills and capacity searches, which have none, the main metric."""
+    """Plot both sides' latency by percentile; of drills and capacity searches, which have none, the main metric."""
     old = Latencies(_merged_histogram(comparison.old), "before", "old")
     new = Latencies(_merged_histogram(comparison.new), "after", "new")
-    graph = distribution_graph([old, new], f"Requests of {comparison.title} by latency")
+    graph = compared_percentiles_graph([old, new], f"Latency of {comparison.title} by percentile")
     return graph or next(iter(comparison_graphs(comparison)), None)
 
 

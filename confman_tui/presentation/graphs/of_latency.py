@@ -14,6 +14,10 @@ from confman_tui.results.latencies import Latencies
 
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}
 _ABOUT_HISTOGRAM = "Per cent of the successful requests, by latency in milliseconds (logarithmic)."
+_ABOUT_PERCENTILES = "Milliseconds (logarithmic) that this share of the successful requests did not exceed."
+_TICK_PERCENTS = (10.0, 25.0, 50.0, 75.0, 90.0, 99.0, 99.9)
+_MIN_REQUESTS_FOR_LONG_TAIL = 20_000
+_CURVE_STEPS = 40
 _MIN_POINT_DISTANCE = 1 / 500
 """Points of a curve that are closer than this fraction of the graph's size are merged."""
 
@@ -49,8 +53,7 @@ def percentile_graph(runs: Sequence[Latencies]) -> Graph | None:
         points = [(-math.log10(1 - known[name] / 100), us / 1000) for name, us in found.items()]
         tips = [f"{run.name} {name}: {milliseconds(us)} ms" for name, us in found.items()]
         lines.append(Line(run.role, "", points, "dots", tooltips=tips))
-    about = "Milliseconds (logarithmic) that this share of the successful requests did not exceed."
-    return Graph("Latency by percentile", about, x, y, tuple(lines))
+    return Graph("Latency by percentile", _ABOUT_PERCENTILES, x, y, tuple(lines))
 
 
 def _percentile_step_curve(run: Latencies, x: Axis, y: Axis) -> list[Point]:
@@ -95,22 +98,38 @@ def histogram_graph(runs: Sequence[Latencies], bins: int = 60) -> Graph | None:
     return Graph("Latency histogram", _ABOUT_HISTOGRAM, x, y, tuple(lines), marks)
 
 
-def distribution_graph(runs: Sequence[Latencies], title: str, bins: int = 24) -> Graph | None:
-    """Plot each run's histogram as an outline, so that none hides another; None without requests."""
-    runs = [run for run in runs if run.buckets]
-    if not runs:
+def compared_percentiles_graph(runs: Sequence[Latencies], title: str) -> Graph | None:
+    """Plot latency by percentile from p10 on; None without requests. The horizontal axis is the logarithm of the odds,
+    which gives the median as much room as the tail. Each line ends where its run has too few requests."""
+    if not any(run.buckets for run in runs):
         return None
-    x = _latency_axis(runs)
-    middles = [x.low * (x.high / x.low) ** ((index + 0.5) / bins) for index in range(bins)]
+    is_long = max(run.request_count for run in runs) >= _MIN_REQUESTS_FOR_LONG_TAIL
+    percents = _TICK_PERCENTS if is_long else _TICK_PERCENTS[:-1]
+    ticks = tuple((_log_odds(percent), f"p{percent:g}") for percent in percents)
+    x = Axis(ticks[0][0], ticks[-1][0], fixed_ticks=ticks)
     lines = []
-    highest = 0.0
+    values_ms = []
     for run in runs:
-        shares = _percent_by_bin(run, x, bins)
-        highest = max(highest, *shares)
-        points = [(x.low, 0.0), *zip(middles, shares, strict=True), (x.high, 0.0)]
-        filled = [index for index, (_, share) in enumerate(points) if share]
-        lines.append(Line(run.role, run.name, points[filled[0] - 1 : filled[-1] + 2]))
-    return Graph(title, _ABOUT_HISTOGRAM, x, Axis.up_to(highest, 3, AxisUnit.PER_CENT), tuple(lines))
+        points = _percentile_points(run, x)
+        values_ms += [ms for _, ms in points]
+        lines.append(Line(run.role, run.name if points else f"{run.name}: no successes", points))
+    # an axis over a factor of 4 has a round value to show
+    y = Axis(min(values_ms), max(*values_ms, 4 * min(values_ms)), log=True, unit=AxisUnit.MILLISECONDS)
+    return Graph(title, _ABOUT_PERCENTILES, x, y, tuple(lines))
+
+
+def _log_odds(percent: float) -> float:
+    return math.log10(percent / (100 - percent))
+
+
+def _percentile_points(run: Latencies, x: Axis) -> list[Point]:
+    if not run.buckets:
+        return []
+    end = min(x.high, math.log10(run.request_count))
+    places = [x.low + (end - x.low) * step / _CURVE_STEPS for step in range(_CURVE_STEPS + 1)]
+    percents = [100 / (1 + 10**-place) for place in places]
+    latencies_us = histogram_percentiles(run.buckets, percents)
+    return [(place, us / 1000) for place, us in zip(places, latencies_us, strict=True)]
 
 
 def _latency_axis(runs: Sequence[Latencies]) -> Axis:

@@ -50,6 +50,7 @@ STATES = {
     "state-proxy": "#51fa192c",
     "state-removed": "#c73cd16d",
     "state-unknown": "#9718e930",
+    "state-server_error": "#e85471",
 }
 """What lanes show besides a leader and a follower."""
 MEMBERS = {
@@ -99,6 +100,11 @@ COLOUR_BY_ROLE = {
     "context": "#88909a",
     "warmup": "#a09a94",
     "no-load": "#5ab2e3",
+    "noise": "#7f8a9933",
+    "change-plain": GREY,
+    "change-good": "#079774",
+    "change-bad": "#dc4543",
+    "change-warn": "#ad880b",
     "term-0": "#5b6675",
     "term-1": "#7a8595",
 }

@@ -17,6 +17,8 @@ import msgspec
 from markupsafe import Markup
 
 from confman_tui import __version__
+from confman_tui.presentation.graphs.change_bars import BAND_TITLE
+from confman_tui.presentation.html import change_bars
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
 from confman_tui.presentation.html.election_drawing import draw_election, draw_phase_bar
 from confman_tui.presentation.html.evidence import evidence_chart
@@ -57,6 +59,8 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             draw_evidence=evidence_chart,
             draw_election=draw_election,
             draw_phase_bar=draw_phase_bar,
+            change_bars=change_bars,
+            band_title=BAND_TITLE,
             textures=texture_definitions(),
             version=__version__,
             made=time.strftime("%Y-%m-%d %H:%M"),

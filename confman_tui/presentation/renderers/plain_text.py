@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, repeat, zip_longest
 from math import ceil
 
+from confman_tui.presentation.graphs.change_bars import ChangeBars
 from confman_tui.presentation.page import (
     Evidence,
     Headline,
@@ -18,6 +19,7 @@ from confman_tui.presentation.page import (
     Tile,
     one_line,
 )
+from confman_tui.presentation.renderers.text_bars import TextBars
 from confman_tui.presentation.tables.terminal import (
     MAX_TABLE_WIDTH,
     PLAIN,
@@ -48,13 +50,18 @@ def _page_blocks(page: ResultPage, width: int, *, with_tiles: bool) -> Iterator[
     yield _paragraphs(page.file_problems, width, "warn", "▲ ")
     head = head_lines(page.head, width) if with_tiles else paragraph(page.head.sentence, width, hang="    ")
     yield [*head, *_paragraphs(page.intro, width, hang="    ")]
+    for section in page.sections:
+        if section.bars is not None:
+            yield _bar_lines(section.bars, width)
     hints = () if with_tiles else page.head.hints
     yield [*remark_lines(page.remarks, width), *_paragraphs(hints, width, first="· ")]
     yield repeat_lines(page, width)
     for other in page.other_violations:
         yield other_violation_lines(other, width)
     for section in (*page.sections, page.events):
-        if section.place != "setup":
+        if section.bars is not None:
+            yield _paragraphs(section.bars.numbers.notes, width, "dim", hang="  ")
+        elif section.place != "setup":
             yield section_lines(section, width)
     # a phrase of the footer is never wrapped, so that its path or command can be copied
     footer: list[StyledLine] = [[(line, "dim")] for line in packed(page.footer, width, " · ")]
@@ -201,13 +208,25 @@ def section_lines(section: Section, width: int) -> list[StyledLine]:
     ]
     table = section.table
     title: list[StyledLine] = [[(table.title, "title")]] if table and table.title and not lead else []
-    rows = table.styled_lines(width) if table.heading else _pair_lines(table, width)
+    if section.bars is not None:
+        table = section.bars.numbers
+        rows = _bar_lines(section.bars, width)
+    elif table.heading:
+        rows = table.styled_lines(width)
+    else:
+        rows = _pair_lines(table, width)
     return [
         *lead,
         *title,
         *rows,
         *(line for note in table.shown_notes for line in paragraph(note, width, "dim", hang="  ")),
     ]
+
+
+def _bar_lines(picture: ChangeBars, width: int) -> list[StyledLine]:
+    bars = TextBars(picture, width)
+    caption = picture.caption(picture.leading_row, with_name=True)
+    return [bars.heading, *bars.rows, *bars.legend, *paragraph(caption, width, hang="  ")]
 
 
 def _pair_lines(table: Table, width: int) -> list[StyledLine]:

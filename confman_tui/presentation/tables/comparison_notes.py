@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
@@ -15,18 +15,32 @@ _MAX_NAMED_ROWS = 3
 _TIME_FORMAT = "%m-%d %H:%M"
 
 
-def brief_notes(comparisons: Sequence[RunComparison]) -> list[str]:
-    """Return each note once, with where it applies and without run IDs; the most important first."""
+def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] = ()) -> list[str]:
+    """Return each note once, with where it applies and without run IDs; the most important first. ``omitted`` are the
+    brief forms of notes that the picture has already."""
     ranks = {changed_timings_text(comparisons): NoteRank.NODE_TIMINGS, _differences_text(comparisons): NoteRank.CLUSTER}
-    places: dict[str, list[tuple[OldOrNew | None, str]]] = {}
     for comparison in comparisons:
         for note in comparison.ranked_notes:
             ranks[note.brief] = min(note.rank, ranks.get(note.brief, note.rank))
-            places.setdefault(note.brief, []).append((note.side, comparison.title))
-    return [
-        ": ".join(filter(None, (_places_text(places.get(text, ()), len(comparisons)), text)))
-        for text in sorted(filter(None, ranks), key=ranks.__getitem__)
+    texts = sorted((text for text in ranks if text and text not in omitted), key=ranks.__getitem__)
+    return [_with_places(text, comparisons) for text in texts]
+
+
+def flaw_notes(comparisons: Sequence[RunComparison]) -> list[str]:
+    """Return those of the `brief_notes` that say why runs may not show the cluster's speed."""
+    notes = (note for comparison in comparisons for note in comparison.ranked_notes)
+    texts = dict.fromkeys(note.brief for note in notes if note.rank is NoteRank.FLAWED_RUN)
+    return [_with_places(text, comparisons) for text in texts]
+
+
+def _with_places(text: str, comparisons: Sequence[RunComparison]) -> str:
+    places = [
+        (note.side, comparison.title)
+        for comparison in comparisons
+        for note in comparison.ranked_notes
+        if note.brief == text
     ]
+    return ": ".join(filter(None, (_places_text(places, len(comparisons)), text)))
 
 
 def _places_text(places: Sequence[tuple[OldOrNew | None, str]], row_count: int) -> str:

@@ -1,16 +1,21 @@
-"""The table with which every comparison begins: a row for each scenario or step, with its verdict."""
+"""The numbers with which every comparison begins: a row for each scenario or step."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.core.text.cell_width import cell_width
 from confman_tui.core.text.numbers import UNKNOWN_TEXT
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.answer import row_verdict_texts
 from confman_tui.results.comparison.metrics import CAPACITY, CLIENT_STALL, FAILURE_RATE, THROUGHPUT
-from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, MetricComparison, RunComparison
+from confman_tui.results.comparison.model import (
+    ComparisonUnit,
+    ComparisonVerdict,
+    MetricComparison,
+    RunComparison,
+    UncomparedRows,
+)
 from confman_tui.results.comparison.withheld import failing_side
 
 TONES: dict[str, Tone] = {
@@ -20,32 +25,38 @@ TONES: dict[str, Tone] = {
     ComparisonVerdict.NO_DIFFERENCE: "plain",
 }
 """By verdict; any other is a doubt."""
-_WIDTH = 74
-"""What the dashboard has for the rows in 80 columns. All outputs use the verdicts that fit there."""
-_VERDICT = "verdict"
+_NAME = "scenario"
 _FAILED = "failed %"
 
 
-def overview_table(comparisons: Sequence[RunComparison]) -> Table:
-    """Tabulate the main metrics as ``old→new``, in the columns for which any row has a value."""
+def overview_table(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> Table:
+    """Return the `numbers_table` with each row's verdict in words, for Markdown, which has no bars."""
+    numbers = numbers_table(comparisons, problems)
+    uncompared = [reason for _, reason in uncompared_rows(problems)]
+    verdicts = [*(row_verdict_texts(comparison)[0] for comparison in comparisons), *uncompared]
+    tones = list(map(_tone_of, comparisons))
+    tones += ["warn"] * len(uncompared)
+    rows = [(*cells, verdict) for cells, verdict in zip(numbers.rows, verdicts, strict=True)]
+    return Table("", (*numbers.heading, "verdict"), rows, tones=tones)
+
+
+def numbers_table(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> Table:
+    """Tabulate the main metrics as ``old→new``, in the columns for which any row has a value. The `uncompared_rows`
+    come last."""
     rows = [_cells_by_title(comparison) for comparison in comparisons]
-    titles = [title for title in next(iter(rows), ()) if any(row[title] for row in rows)]
+    titles = [title for title in next(iter(rows), ()) if any(row[title] for row in rows)] or [_NAME]
     failed = [comparison.metric(FAILURE_RATE.name) for comparison in comparisons]
     if not any(any((*row.old_values, *row.new_values)) for row in failed if row is not None):
         titles = [title for title in titles if title != _FAILED]
-    room = _WIDTH - sum(max(len(title), *(cell_width(row[title]) for row in rows)) + 2 for title in titles)
-    cells = [
-        (*(row[title] or UNKNOWN_TEXT for title in titles), _verdict_cell(comparison, room))
-        for row, comparison in zip(rows, comparisons, strict=True)
-    ]
-    return Table(
-        "",
-        (*titles, _VERDICT),
-        cells,
-        tones=list(map(_tone_of, comparisons)),
-        optional_columns=("p99 ms", "req/s"),
-        long_columns=(_VERDICT,),
-    )
+    rows += [{_NAME: title} for title, _ in uncompared_rows(problems)]
+    cells = [tuple(row.get(title) or UNKNOWN_TEXT for title in titles) for row in rows]
+    return Table("", titles, cells, optional_columns=("p99 ms", "client stall s", "req/s", "p50 ms"))
+
+
+def uncompared_rows(problems: Sequence[str]) -> list[tuple[str, str]]:
+    """Return the title of each scenario that was not compared, and the reason."""
+    with_rows = (problem for problem in problems if isinstance(problem, UncomparedRows))
+    return [(title, problem.reason) for problem in with_rows for title in problem.titles]
 
 
 def _cells_by_title(comparison: RunComparison) -> dict[str, str]:
@@ -53,7 +64,7 @@ def _cells_by_title(comparison: RunComparison) -> dict[str, str]:
     new = comparison.new
     is_drill = old.sample_kind == "round"
     return {
-        "scenario": comparison.title,
+        _NAME: comparison.title,
         "req/s": _metric_cell(comparison.metric(THROUGHPUT.name) or comparison.metric(CAPACITY.name)),
         "p50 ms": _latency_cell(comparison.metric("p50_us"), old.p50_us, new.p50_us),
         "p99 ms": _latency_cell(comparison.metric("p99_us"), old.p99_us, new.p99_us),
@@ -72,11 +83,6 @@ def _latency_cell(compared: MetricComparison | None, old_us: float | None, new_u
     if (compared is not None and compared.shift is not None) or old_us is None or new_us is None:
         return _metric_cell(compared)
     return "→".join(words.format_value(value, ComparisonUnit.MICROSECONDS) for value in (old_us, new_us))
-
-
-def _verdict_cell(comparison: RunComparison, room: int) -> str:
-    texts = row_verdict_texts(comparison)
-    return next((text for text in texts if cell_width(text) <= room), texts[-1])
 
 
 def _tone_of(comparison: RunComparison) -> Tone:

@@ -15,14 +15,22 @@ from confman_tui.core.text.cell_width import padded as padded
 from confman_tui.core.text.cell_width import wrapped as wrapped
 
 Tone = Literal["good", "bad", "warn", "plain"]
-Style = Tone | Literal["dim", "strong", "title"]
+Style = Tone | Literal["faint", "dim", "strong", "title"]
 StyledLine = list[tuple[str, Style]]
 """The parts of one line, each with its style. The TUI and a terminal map the styles to their own colours."""
 
 MAX_TABLE_WIDTH = 100
 """In terminal columns."""
 _MIN_WIDTH = 40
-_SGR_CODES: dict[Style, str] = {"good": "32", "bad": "1;31", "warn": "33", "dim": "2", "strong": "1", "title": "1;36"}
+_SGR_CODES: dict[Style, str] = {
+    "good": "32",
+    "bad": "1;31",
+    "warn": "33",
+    "faint": "2",
+    "dim": "2",
+    "strong": "1",
+    "title": "1;36",
+}
 """Only the basic colours, which a terminal's theme adapts to its background."""
 
 

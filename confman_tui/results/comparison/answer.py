@@ -201,7 +201,7 @@ def change_text(change: RowChange) -> str:
     has_risen = (change.speedup > 1) == metric.more_is_better
     if change.factor == inf:
         return "up from 0" if has_risen else "down to 0"
-    factor = _exact_factor_text(change.factor, change.row.ratio)
+    factor = exact_factor_text(change.factor, change.row.ratio)
     if _is_of_speed(change):
         return f"{factor} {'slower' if change.speedup < 1 else 'as fast'}"
     if metric.unit in (ComparisonUnit.MICROSECONDS, ComparisonUnit.SECONDS):
@@ -214,10 +214,10 @@ def shortfall_text(ratio: SpeedRatio) -> str:
     is_raised = ratio.handicaps not in ((), (Handicap.MORE_KEYS,)) or ratio.needed >= LARGE_FACTOR + 0.05
     needs = _NEEDS_TEXTS[ratio.handicaps[0]] if ratio.handicaps and is_raised else "needs"
     direction = "slower" if ratio.slower_side == "new" else "as fast"
-    return f"{_exact_factor_text(ratio.factor, ratio)} {direction}; {needs} {factor_text(ratio.needed)}"
+    return f"{exact_factor_text(ratio.factor, ratio)} {direction}; {needs} {factor_text(ratio.needed)}"
 
 
-def _exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
+def exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
     """Add a digit where the factor would be rounded to 1, or up to the edge of its band."""
     is_at_edge = ratio is not None and not ratio.is_large and factor_text(factor) == factor_text(ratio.needed)
     return f"{floor(factor * 100) / 100:.2f}×" if factor < 1.05 or is_at_edge else factor_text(factor)

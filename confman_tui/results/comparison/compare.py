@@ -24,6 +24,7 @@ from confman_tui.results.comparison.metrics import (
 from confman_tui.results.comparison.model import (
     REPEAT_WITH_SAME_SETTINGS,
     ComparisonNote,
+    Handicap,
     MetricComparison,
     NotComparableError,
     NoteRank,
@@ -95,7 +96,8 @@ def _compare_pooled(
     new = summarize_side(after, len(new_samples))
     if on_new_nodes := side_on_new_nodes(old.manifests, new.manifests, saved):
         text = new_nodes_text(old.manifests, new.manifests, saved)
-        notes.append(ComparisonNote(text, "began on cold nodes, which can be slower", NoteRank.HANDICAP, on_new_nodes))
+        brief = "began on cold nodes, which can be slower"
+        notes.append(ComparisonNote(text, brief, NoteRank.HANDICAP, on_new_nodes, Handicap.NEW_NODES))
     notes += notes_on_sides(old, new)
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
     if not before.is_drill and before.faults and after.faults and before.faults != after.faults:

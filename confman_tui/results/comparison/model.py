@@ -113,6 +113,8 @@ class ComparisonNote:
     """The overview's form, without what differs from run to run; empty if the overview leaves the note out."""
     rank: NoteRank = NoteRank.MINOR
     side: OldOrNew | None = None
+    handicap: Handicap | None = None
+    """Set if the note says no more than that the side had this handicap."""
 
 
 class ComparisonUnit(StrEnum):
@@ -328,11 +330,16 @@ class UncomparedRows(str):
 
     titles: tuple[str, ...]
     reason: str
+    is_one_sided: bool
+    """Whether the other side lacks the scenarios, so that the message says no more than the titles and the reason."""
 
-    def __new__(cls, text: str, titles: Sequence[str] = (), reason: str = "") -> UncomparedRows:
+    def __new__(
+        cls, text: str, titles: Sequence[str] = (), reason: str = "", *, is_one_sided: bool = False
+    ) -> UncomparedRows:
         message = super().__new__(cls, text)
         message.titles = tuple(titles)
         message.reason = reason
+        message.is_one_sided = is_one_sided
         return message
 
 

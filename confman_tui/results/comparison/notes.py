@@ -15,6 +15,7 @@ from confman_tui.results.comparison.model import (
     ComparedMetric,
     ComparisonNote,
     ComparisonVerdict,
+    Handicap,
     MetricComparison,
     NoteRank,
     Side,
@@ -75,16 +76,16 @@ def notes_on_sides(old: Side, new: Side) -> Iterator[ComparisonNote]:
         yield ComparisonNote(text, text, NoteRank.HANDICAP)
     busier = "other programs took more of this machine on the {} side"
     if was_busier(old.conditions, new.conditions):
-        yield ComparisonNote(busier.format("old"), _BUSY_MACHINE, NoteRank.HANDICAP, "old")
+        yield ComparisonNote(busier.format("old"), _BUSY_MACHINE, NoteRank.HANDICAP, "old", Handicap.BUSY_MACHINE)
     elif was_busier(new.conditions, old.conditions):
-        yield ComparisonNote(busier.format("new"), _BUSY_MACHINE, NoteRank.HANDICAP, "new")
+        yield ComparisonNote(busier.format("new"), _BUSY_MACHINE, NoteRank.HANDICAP, "new", Handicap.BUSY_MACHINE)
     if pacer := old.pacer or new.pacer:
         text = f"{pacer} caps req/s, so go by p50"
         yield ComparisonNote(text, text, NoteRank.PACE)
     if differ_in_key_count(old, new):
         amount = "more" if (new.entries_before or 0) > (old.entries_before or 0) else "fewer"
         text = f"keys at start: {old.entries_before:,.0f} before, {new.entries_before:,.0f} now"
-        yield ComparisonNote(text, f"the new side began with {amount} keys", NoteRank.KEYS)
+        yield ComparisonNote(text, f"the new side began with {amount} keys", NoteRank.KEYS, handicap=Handicap.MORE_KEYS)
 
 
 def _read_roles_text(side: Side) -> str:

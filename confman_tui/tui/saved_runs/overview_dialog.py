@@ -1,4 +1,4 @@
-"""A comparison on one screen: the answer, a row for each scenario, the selected row's latencies, and a few notes."""
+"""A comparison on one screen: the answer, a bar for each scenario, the selected row's latencies, and a few notes."""
 
 from __future__ import annotations
 
@@ -7,23 +7,33 @@ from typing import ClassVar, cast
 
 from textual.binding import Binding, BindingType
 from textual.content import Content
+from textual.events import Click
+from textual.widgets import Static
 
 from confman_tui.core.text.numbers import counted
+from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.comparisons import comparison_page, overview_page
 from confman_tui.presentation.graphs.of_comparison import overview_graph
 from confman_tui.presentation.renderers.markdown import render_verdict_and_table
-from confman_tui.presentation.tables.comparison_notes import MAX_BRIEF_NOTES, brief_notes, pointer_to_ab, sides_title
-from confman_tui.presentation.tables.terminal import wrapped
+from confman_tui.presentation.renderers.plain_text import head_lines
+from confman_tui.presentation.renderers.text_bars import TextBars
+from confman_tui.presentation.tables.comparison_notes import MAX_BRIEF_NOTES, sides_title
+from confman_tui.presentation.tables.terminal import StyledLine, wrapped
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.keys.border import CLOSE, BorderKeys
-from confman_tui.tui.screens.dialog import Dialog, DialogHost
-from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
+from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
+from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
+from confman_tui.tui.screens.result_dialog import ResultDialog, styled_contents
 from confman_tui.tui.text import clean, fit
 
-_MIN_SHOWN_ROWS = 6
-_LINES_BESIDE_ROWS = 18
+_MIN_SHOWN_ROWS = 4
+_GRAPH_LINES = 9
+"""What rows and notes leave for the graph, as far as they can."""
+_MIN_GRAPH_LINES = 5
+_MAX_GRAPH_LINES = 22
+_BORDER_LINES = 2
+_CURSOR = "▸ "
+_NO_CURSOR = "  "
 
 
 class ComparisonOverviewDialog(ResultDialog):
@@ -33,7 +43,7 @@ class ComparisonOverviewDialog(ResultDialog):
         Binding("enter", "details", "All metrics and notes", show=False),
         Binding("o", "report", "Report", show=False),
     ]
-    PLACES = ("answer", "rows", "graphs", "notes")
+    PLACES = ("answer", "rows", "explanation", "graphs", "notes")
 
     def __init__(
         self,
@@ -49,21 +59,29 @@ class ComparisonOverviewDialog(ResultDialog):
         self._details = details
         self._write_report = write_report
         self._page = overview_page(comparisons, problems)
-        self._table = self._page.sections[0].table
+        self._picture = overview_bars(comparisons, problems)
         reset_key = cast(DialogHost, self.app).shown_key("put_back")
-        self._warnings = comparison_page(comparisons, problems, reset_key=reset_key, with_graphs=False).warnings
-        changed = [row for tone in ("bad", "good") for row, own in enumerate(self._table.tones) if own == tone]
-        self._selected = changed[0] if changed else 0
+        warnings = comparison_page(comparisons, problems, reset_key=reset_key, with_graphs=False).warnings
+        self._notes = [(warning.glyph, warning.text, True) for warning in warnings]
+        self._notes += [("·", text, False) for text in self._picture.numbers.notes]
+        self._hidden_notes = 0
+        self._selected = self._picture.leading_row
+        self._row_by_line: dict[int, int] = {}
 
     @property
     def border_keys(self) -> BorderKeys:
-        select = ("↑ ↓" if len(self._comparisons) > 1 else "", "select")
+        select = ("↑ ↓" if len(self._picture.bars) > 1 else "", "select")
         copy = (cast(DialogHost, self.app).shown_key("copy"), "copy")
-        return (select, ("enter", "details"), ("o", "report"), copy, CLOSE)
+        details = counted(self._hidden_notes, "more note") if self._hidden_notes else "details"
+        return (select, ("enter", details), ("o", "report"), copy, CLOSE)
 
     def action_select(self, step: int) -> None:
-        self._selected = min(max(self._selected + step, 0), len(self._comparisons) - 1)
+        self._selected = min(max(self._selected + step, 0), len(self._picture.bars) - 1)
         self.update_content()
+
+    def on_click(self, event: Click) -> None:
+        line = event.screen_y - self.query_one("#rows").region.y
+        self.action_select(self._row_by_line.get(line, self._selected) - self._selected)
 
     def action_details(self) -> None:
         self.app.push_screen(self._details())
@@ -72,44 +90,91 @@ class ComparisonOverviewDialog(ResultDialog):
         self._write_report()
 
     def action_copy_text(self) -> None:
-        text = render_verdict_and_table(self._page.head.badge, self._table)
+        text = render_verdict_and_table(self._page.head.badge, self._page.sections[0].table)
         cast(DialogHost, self.app).copy(text, "the answer and the rows, as Markdown")
 
     def content_version(self) -> object:
         return self.size.height
 
     def update_content(self) -> None:
-        self.write("answer", head_block(self._page))
-        self.write("rows", self._row_lines)
-        self.draw([overview_graph(self._comparisons[self._selected])])
-        self.write("notes", self._note_lines)
+        """Share the height out: rows come before notes, and the graph gets the rest. No part's height depends on the
+        selected row, so nothing jumps."""
+        width = self.query_one(Box).scrollable_content_region.width or 60
+        theme = self.theme_styles
+        gap = [] if self.has_class("low") else [Content()]
+        answer = [*styled_contents(head_lines(self._page.head, width), theme), Content()]
+        explanation = [*gap, *self._explanation_lines(width)]
+        room = self.size.height - _BORDER_LINES - len(answer) - len(explanation)
+        first_note_lines = sum(map(len, self._shown_notes(width, room=0)))
+        rows = self._row_lines(width, room - _GRAPH_LINES - first_note_lines)
+        shown_notes = self._shown_notes(width, room - _GRAPH_LINES - len(rows))
+        notes = [line for lines in shown_notes for line in lines]
+        self._hidden_notes = len(self._notes) - len(shown_notes)
+        self.query_one(Box).border_subtitle = border_line(self.border_keys)
+        for place, lines in (("answer", answer), ("rows", rows), ("explanation", explanation), ("notes", notes)):
+            widget = self.query_one(f"#{place}", Static)
+            widget.styles.height = len(lines)
+            widget.update(Content("\n").join(lines))
+        graph_lines = room - len(rows) - len(notes)
+        graphs = self.query_one("#graphs")
+        graphs.styles.height = min(max(graph_lines, _MIN_GRAPH_LINES), _MAX_GRAPH_LINES)
+        is_compared = self._selected < len(self._comparisons)
+        graph = overview_graph(self._comparisons[self._selected]) if is_compared else None
+        graphs.visible = graph is not None
+        self.draw([graph])
 
-    def _row_lines(self, width: int, theme: ThemeStyles) -> list[Content]:
-        """Return the heading and the rows around the selected one, so that the graph stays in view."""
-        heading, *rows = self._table.lines(width - 2)
-        count = min(len(rows), max(_MIN_SHOWN_ROWS, self.size.height - _LINES_BESIDE_ROWS))
-        first = min(max(self._selected - count // 2, 0), len(rows) - count)
-        lines = [Content.styled(f"  {heading}", theme.dim)]
-        for index in range(first, first + count):
-            style = theme.tone(self._table.tones[index])
-            if index == self._selected and len(rows) > 1:
-                lines.append(Content.styled(f"▸ {rows[index]}", f"bold {style}"))
+    def _row_lines(self, width: int, room: int) -> list[Content]:
+        """Return the picture in ``room`` lines: with space between its rows, or with only those around the selected."""
+        bars = TextBars(self._picture, width - len(_CURSOR))
+        rows = bars.rows
+        below = bars.legend
+        room -= 1 + len(below)
+        shown = range(len(rows))
+        if len(rows) > max(room, _MIN_SHOWN_ROWS + 1):
+            count = max(room - 1, _MIN_SHOWN_ROWS)
+            first = min(max(self._selected - count // 2, 0), len(rows) - count)
+            shown = range(first, first + count)
+            below.append([(f"rows {first + 1} to {first + count} of {len(rows)}", "dim")])
+        is_spaced = room - 2 * len(rows) >= _GRAPH_LINES
+        lines = [bars.heading]
+        self._row_by_line = {}
+        for index in shown:
+            if is_spaced and index:
+                lines.append(bars.spacer)
+            self._row_by_line[len(lines)] = index
+            lines.append(rows[index])
+        styled: list[StyledLine] = []
+        for number, line in enumerate([*lines, *below]):
+            if len(rows) > 1 and self._row_by_line.get(number) == self._selected:
+                (numbers, _), *rest = line
+                styled.append([(_CURSOR + numbers, "strong"), *rest])
             else:
-                lines.append(Content.styled(f"  {rows[index]}", style))
-        if count < len(rows):
-            lines.append(Content.styled(f"  rows {first + 1} to {first + count} of {len(rows)}", theme.dim))
-        return lines
+                styled.append([(_NO_CURSOR, "plain"), *line])
+        return styled_contents(styled, self.theme_styles)
 
-    def _note_lines(self, width: int, theme: ThemeStyles) -> list[Content]:
-        notes = [(warning.glyph, warning.text, theme.warn) for warning in self._warnings]
-        notes += [("·", text, theme.text) for text in brief_notes(self._comparisons)]
-        lines = []
-        for glyph, text, style in notes[:MAX_BRIEF_NOTES]:
-            first, *rest = wrapped(clean(text, 400), width, f"{glyph} ", "  ")
-            lines.append(Content.styled(first, style))
-            if rest:
-                lines.append(Content.styled(fit(f"  {' '.join(map(str.strip, rest))}", width), style))
-        more = f"{counted(len(notes) - MAX_BRIEF_NOTES, 'more note')}: enter" if notes[MAX_BRIEF_NOTES:] else ""
-        if last_line := " · ".join(filter(None, (more, pointer_to_ab(self._comparisons)))):
-            lines.append(Content.styled(fit(last_line, width), theme.dim))
-        return lines
+    def _explanation_lines(self, width: int) -> list[Content]:
+        of_all_rows = [_cut_lines(self._picture.caption(row), width) for row in range(len(self._picture.bars))]
+        lines = of_all_rows[self._selected]
+        lines += [""] * (max(map(len, of_all_rows)) - len(lines))
+        return [Content.styled(line, self.theme_styles.text) for line in lines]
+
+    def _shown_notes(self, width: int, room: int) -> list[list[Content]]:
+        """Return the lines of the first warning or note, and of each further one that fits in ``room`` lines."""
+        theme = self.theme_styles
+        shown: list[list[Content]] = []
+        for glyph, text, is_warning in self._notes[:MAX_BRIEF_NOTES]:
+            style = theme.warn if is_warning else theme.dim
+            lines = [Content.styled(line, style) for line in _cut_lines(text, width, f"{glyph} ")]
+            room -= len(lines)
+            if shown and room < 0:
+                break
+            shown.append(lines)
+        return shown
+
+
+def _cut_lines(text: str, width: int, first: str = "") -> list[str]:
+    """Wrap the text, and cut it at the end of its second line."""
+    lines = wrapped(clean(text, 400), width, first, "  ")
+    if len(lines) <= 1:
+        return lines or [""]
+    return [lines[0], fit(f"  {' '.join(map(str.strip, lines[1:]))}", width)]

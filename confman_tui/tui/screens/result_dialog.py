@@ -114,20 +114,20 @@ def head_block(page: ResultPage) -> Block:
         prominent = (check for check in page.passed_checks if check.is_prominent)
         remarks = remarks_block((*page.warnings, *page.notes, *prominent))(width, theme)
         return [
-            *_contents([*problems, *text.head_lines(page.head, width), *intro], theme),
+            *styled_contents([*problems, *text.head_lines(page.head, width), *intro], theme),
             *([Content(), *remarks] if remarks else ()),
-            *([Content(), *_contents(text.repeat_lines(page, width), theme)] if page.repeat_commands else ()),
+            *([Content(), *styled_contents(text.repeat_lines(page, width), theme)] if page.repeat_commands else ()),
         ]
 
     return lines
 
 
 def remarks_block(remarks: Sequence[Remark]) -> Callable[[int, ThemeStyles], list[Content]]:
-    return lambda width, theme: _contents(text.remark_lines(remarks, width), theme)
+    return lambda width, theme: styled_contents(text.remark_lines(remarks, width), theme)
 
 
 def other_violation_block(other: OtherViolation) -> Block:
-    return lambda width, theme: _contents(text.other_violation_lines(other, width), theme)
+    return lambda width, theme: styled_contents(text.other_violation_lines(other, width), theme)
 
 
 def sections_in(page: ResultPage, place: str) -> list[Section]:
@@ -145,10 +145,10 @@ def closing_blocks(page: ResultPage) -> list[Block]:
 
 
 def table_lines(table: Table | Section, width: int, theme: ThemeStyles) -> list[Content]:
-    return _contents(text.section_lines(table if isinstance(table, Section) else Section(table), width), theme)
+    return styled_contents(text.section_lines(table if isinstance(table, Section) else Section(table), width), theme)
 
 
-def _contents(lines: Iterable[StyledLine], theme: ThemeStyles) -> list[Content]:
-    styles = {"dim": theme.dim, "strong": theme.strong, "title": f"bold {theme.accent}"}
+def styled_contents(lines: Iterable[StyledLine], theme: ThemeStyles) -> list[Content]:
+    styles = {"faint": theme.disabled, "dim": theme.dim, "strong": theme.strong, "title": f"bold {theme.accent}"}
     styles |= {tone: theme.tone(tone) for tone in get_args(Tone)}
     return [Content.assemble(*((part, styles[style]) for part, style in line)) for line in lines]

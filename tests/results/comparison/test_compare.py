@@ -65,7 +65,7 @@ def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path):
     assert set(verdicts(found).values()) == {"too few runs to say"}
     assert "1 run against 1 run: most changes can't be distinguished from chance" in found.notes[-1]
     assert summary_line(found).startswith("write-10u: throughput ")
-    assert "1.6× slower; needs 2.5×" in comparison_text([found])
+    assert "█│░" in comparison_text([found])
 
 
 def test_repeats_in_one_file_are_one_sample(tmp_path):

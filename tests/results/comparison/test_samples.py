@@ -91,7 +91,7 @@ def test_a_change_beyond_the_margin_fails(tmp_path, capsys, how, metric):
     assert main(repeated_labels(tmp_path, **how)) == 8
     out, err = capsys.readouterr()
     assert out.startswith("worse: ")
-    assert "a factor of more than 1.5" in " ".join(out.split())
+    assert f"noise: {3 if metric == 'p99' else 1.5}× for repeats" in out
     assert f"worse: write-10u: {metric}" in err
 
 

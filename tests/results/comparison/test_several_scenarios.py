@@ -38,22 +38,23 @@ def compared(folder, name, slower, turns=1, old=None, new=None, anyway=False):
     return compare_runs(*sides, anyway=anyway)
 
 
-def test_the_first_line_names_the_largest_change_and_one_table_follows(tmp_path):
+def test_the_first_line_names_the_largest_change_and_the_bars_follow(tmp_path):
     slower = dict(zip(NAMES, (1.2, 0.5, 0.6, 1.7, 1.0), strict=True))
     text = brief_text([compared(tmp_path, name, factor) for name, factor in slower.items()])
-    headline, table, sides = text.split("\n\n")
+    headline, table, *_ = text.split("\n\n")
     assert re.fullmatch(r"▲ no clear change: write-10u 2(\.1)?× as fast; X or ab measures small changes", headline)
     heading, *rows = table.splitlines()[:6]
-    assert heading.split() == ["scenario", "req/s", "p50", "ms", "p99", "ms", "verdict"]
+    assert heading.split() == ["scenario", "req/s", "p50", "ms", "p99", "ms", "slower", "1×", "faster"]
     assert [row.split()[0] for row in rows] == list(NAMES)
-    assert re.fullmatch(r"read-10u( +[\d.]+→[\d.]+){3} +1.8× slower; needs 2.5×", rows[3])
-    assert sides.endswith("run `confman-tui ab`")
-    assert len(text.splitlines()) < 16
+    assert re.fullmatch(r"read-10u( +[\d.]+→[\d.]+){3} +░+█+│░+ +1.8×", rows[3])
+    assert table.endswith("bar of write-10u: p50 · noise: 2.5× for single runs")
+    assert len(text.splitlines()) < 17
 
 
 def test_a_tested_scenario_has_its_verdict_in_its_row(tmp_path):
     text = brief_text([compared(tmp_path, "write-1u", 1.0, turns=5), compared(tmp_path, "read-1u", 2.0, turns=5)])
-    assert re.search(r"(?m)^write-1u .* no difference shown\nread-1u .* worse: p50 \+[\d.]+ %$", text)
+    assert re.search(r"(?m)^write-1u .*×\nread-1u .*█│.* 2.1× ✗$", text)
+    assert "bar of read-1u: throughput · noise: the test's 95 % interval, -" in text
 
 
 def test_a_tested_verdict_stands_if_the_slower_side_had_fewer_keys(tmp_path):

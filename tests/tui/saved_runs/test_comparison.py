@@ -72,7 +72,7 @@ async def test_two_runs_side_by_side(tmp_path):
 async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
     for number in range(8):
         slower = (1.5 if number >= 4 else 1.0) * (1 + 0.004 * (number % 4))
-        made = screen_runs.result(started=START + 60 * number, slower=slower)
+        made = screen_runs.result(started=START + 60 * number, slower=slower, election=False)
         screen_runs.keep(tmp_path, made, label="after" if number >= 4 else "before")
     async with open_screen(tmp_path) as board:
         await board.press("h")
@@ -86,12 +86,12 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         text = whole_text(board)
         assert "old: before, 4 runs" in text
         assert "new: after, 4 runs" in text
-        assert "✗ worse: throughput -33.5 %" in text
+        assert "✗ worse: writes are 1.5× slower" in text
         await board.press("o")
         await until((tmp_path / "report.html").exists, "the report written")
         page = (tmp_path / "report.html").read_text(encoding="utf-8")
         assert "<h2>before → after</h2>" in page
-        assert "✗ worse: throughput -33.5 %" in page
+        assert "✗ worse: writes are 1.5× slower" in page
 
 
 async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path):

@@ -76,11 +76,13 @@ async def test_after_a_the_table_has_each_change_and_one_key_opens_the_compariso
 
         await board.press("C")
         await opened(board, ComparisonOverviewDialog)
-        await shows(board, "requests of write-1u by latency")
-        await board.press("down", "down")
-        await shows(board, "requests of read-1u by latency")
+        await shows(board, "latency of write-1u by percentile")
+        await board.press("down")
+        await shows(board, "▸ write-10u")
+        await board.click_on("  read-1u  ")
+        await shows(board, "latency of read-1u by percentile")
         await board.drawn()
-        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "fewer keys", "run `confman-tui ab`"))
+        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "█│░", "X or ab", "more keys on the old"))
         assert board.app.screen.query_one(Box).max_scroll_y == 0
         await board.press("c")
         answer, _, heading, _, *rows = board.app.clipboard.splitlines()
@@ -167,7 +169,8 @@ async def test_many_rows_and_long_notes_leave_the_graph_on_a_small_screen(tmp_pa
     async with open_screen(tmp_path, (80, 24)) as board:
         await board.app.push_screen(ComparisonOverviewDialog(comparisons, problems, board.app.renderer, None, None))
         await board.press(*["down"] * rows)
-        await shows(board, f"requests of write-1u {rows} KB by latency")
+        await shows(board, f"latency of write-1u {rows} KB by percentile")
         assert f"▸ write-1u {rows} KB" in board.text()
-        assert board.text().count("▲ problem") == 3
+        assert "▲ problem 0" in board.text()
+        assert re.search(r"enter \d more notes", board.text())
         assert board.app.screen.query_one(Box).max_scroll_y == 0

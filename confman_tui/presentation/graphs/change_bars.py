@@ -1,0 +1,106 @@
+"""The picture of a comparison as plain values: a bar for each row, in front of its noise band, on one logarithmic axis.
+
+A place on the axis goes from -1 (the slower end) through 0 (no change) to 1 (the faster end)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import inf, log
+
+import msgspec
+
+from confman_tui.presentation.tables.table import Table, Tone
+
+_MIN_REACH = 1.2
+_MAX_REACH = 30.0
+"""A longer bar is cut off, or one huge change would shrink all other bars and bands to nothing."""
+_MARGIN = 1.25
+"""The axis is this much longer than its widest band, so that a band has a visible end."""
+_TICK_FACTORS = (10.0, 2.0, 5.0, 20.0, 3.0, 1.5, 1.2, 1.1, 50.0, 100.0)
+"""Where there is no room for all, the first ones stay."""
+AXIS_TITLES = ("slower", "1×", "faster")
+BAND_TITLE = "noise"
+
+
+class ChangeBar(msgspec.Struct, frozen=True, kw_only=True):
+    speedup: float | None = None
+    """How many times as fast the new side is, from 0 to infinity; None if the row has no bar."""
+    band: tuple[float, float] | None = None
+    """The lowest and the highest speedup that may be noise; None if the row has no band."""
+    tone: Tone = "plain"
+    measure: str = ""
+    """The metric that the bar shows, such as ``reads p50``."""
+    value: str = ""
+    """The bar's length, such as ``2.4×``."""
+    mark: str = ""
+    """Gives the verdict without colour."""
+    verdict: str = ""
+    """The mark as a word, for where there is room."""
+    reason: str = ""
+    """Why the row can't get a verdict, in a few words. It is shown at any width."""
+    band_text: str = ""
+    """Why the band is as wide as it is."""
+    explanation: str = ""
+    """What the bar measures, followed by the ``band_text`` or by why there is no band."""
+
+
+class ChangeAxis(msgspec.Struct, frozen=True):
+    reach: float
+    """The factor at both ends."""
+
+    def place(self, speedup: float) -> float:
+        inside = min(max(speedup, 1 / self.reach), self.reach)
+        return log(inside) / log(self.reach)
+
+    def cuts_off(self, speedup: float) -> bool:
+        return _factor_of(speedup) > self.reach
+
+    def ticks(self, min_distance: float) -> list[tuple[float, str]]:
+        """Return (place, label) of round factors on both sides, at least ``min_distance`` from 0 and each other."""
+        taken = [0.0]
+        ticks = []
+        for factor in _TICK_FACTORS:
+            place = self.place(factor)
+            if factor <= self.reach and all(abs(place - other) >= min_distance for other in taken):
+                taken.append(place)
+                ticks += [(-place, f"{factor:g}×"), (place, f"{factor:g}×")]
+        return sorted(ticks)
+
+
+class ChangeBars(msgspec.Struct, frozen=True):
+    numbers: Table
+    """Each row's name and main metrics, which stand left of its bar, and the notes below the picture."""
+    bars: tuple[ChangeBar, ...]
+    leading_row: int = 0
+    """The row to look at first."""
+
+    def caption(self, row: int, *, with_name: bool = False) -> str:
+        """Return the line that explains a row's bar. It needs the row's name where no row can be selected."""
+        bar = self.bars[row]
+        name = f" of {self.numbers.rows[row][0]}" if with_name and len(self.bars) > 1 else ""
+        return f"bar{name}: {bar.explanation}" if bar.value else bar.explanation
+
+    @property
+    def has_bands(self) -> bool:
+        return any(bar.band for bar in self.bars)
+
+    @property
+    def has_one_reason(self) -> bool:
+        """Whether there are several rows, all without a verdict for the same reason, which is then said once."""
+        reasons = {bar.reason for bar in self.bars}
+        return len(self.bars) > 1 and len(reasons) == 1 and all(reasons)
+
+    @property
+    def axis(self) -> ChangeAxis:
+        widest_band = max(self._finite_band_factors(), default=1.0) ** _MARGIN
+        longest_bar = max((_factor_of(bar.speedup) for bar in self.bars if bar.speedup is not None), default=1.0)
+        return ChangeAxis(max(_MIN_REACH, widest_band, min(longest_bar, _MAX_REACH)))
+
+    def _finite_band_factors(self) -> Iterator[float]:
+        for bar in self.bars:
+            yield from (factor for factor in map(_factor_of, bar.band or ()) if factor < inf)
+
+
+def _factor_of(speedup: float) -> float:
+    """Return 4 both for four times as fast and for a quarter as fast."""
+    return max(speedup, 1 / speedup) if speedup else inf

@@ -1,0 +1,182 @@
+"""Lays the bars of a comparison out as text, for a terminal, a pipe and the TUI."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from enum import Enum, auto
+from itertools import groupby
+from operator import itemgetter
+
+from confman_tui.presentation.graphs.change_bars import AXIS_TITLES, BAND_TITLE, ChangeAxis, ChangeBar, ChangeBars
+from confman_tui.presentation.tables.terminal import Style, StyledLine, cell_width, padded, wrapped
+
+_BAR = "█"
+_BAND = "░"
+_CENTRE = "│"
+_CUT_OFF_SLOWER = "◀"
+_CUT_OFF_FASTER = "▶"
+_GAP = "  "
+_ROOMY_ARM = 13
+"""An arm is the cells on one side of the centre. Labels get shorter before an arm gets shorter than this."""
+_MIN_ARM = 9
+"""Columns of numbers are dropped before an arm gets shorter than this."""
+_SHORTEST_ARM = 3
+_MAX_ARM = 30
+_MIN_NAME_WIDTH = 12
+_MIN_TICK_DISTANCE = 0.28
+"""As a share of an arm."""
+_MAX_NAMED_ROWS = 3
+
+
+class _Labels(Enum):
+    """What stands right of each bar, from the longest form to the shortest."""
+
+    MEASURE_AND_WORDS = auto()
+    WORDS = auto()
+    MARK = auto()
+
+
+class TextBars:
+    """The lines of the picture in ``width`` cells: the `heading`, one for each of the `rows`, and the `legend`.
+
+    From left to right, a row has its name, its numbers, its bar, and the bar's label. As the width shrinks, first the
+    labels lose their words, then columns of numbers go, and last the names are cut."""
+
+    def __init__(self, picture: ChangeBars, width: int) -> None:
+        self._picture = picture
+        self._axis = picture.axis
+        self._width = width
+        self._value_width = max(cell_width(bar.value) for bar in picture.bars)
+        self._measure_width = max(cell_width(bar.measure) for bar in picture.bars)
+        roomy_width = _total_width(_column_widths(picture, width, width // 3)) + 2 * _ROOMY_ARM + len(_CENTRE)
+        fitting = (labels for labels in _Labels if roomy_width + self._label_width(labels) <= width)
+        self._labels = next(fitting, _Labels.MARK)
+        room = width - self._label_width(self._labels) - len(_CENTRE)
+        min_arm = _MIN_ARM if self._labels is _Labels.MARK else _ROOMY_ARM
+        self._widths = _column_widths(picture, room - 2 * min_arm, longest_name=width // 3)
+        self._indent = _total_width(self._widths)
+        self._arm = min(max((room - self._indent) // 2, _SHORTEST_ARM), _MAX_ARM)
+
+    @property
+    def heading(self) -> StyledLine:
+        slower, centre, faster = AXIS_TITLES
+        if self._arm < len(faster) + len(centre):
+            titles = " " * self._arm + centre
+        else:
+            titles = slower.ljust(self._arm) + centre + faster.rjust(self._arm + 1 - len(centre))
+        return [(self._numbers(self._picture.numbers.heading) + titles, "dim")]
+
+    @property
+    def rows(self) -> list[StyledLine]:
+        pairs = zip(self._picture.numbers.rows, self._picture.bars, strict=True)
+        return [self._row(cells, bar) for cells, bar in pairs]
+
+    @property
+    def spacer(self) -> StyledLine:
+        """A line that may stand between two rows."""
+        return [(" " * (self._indent + self._arm) + _CENTRE, "dim")]
+
+    @property
+    def legend(self) -> list[StyledLine]:
+        """The band's sample with the factors below their places, and the reasons for which the rows have no room."""
+        scale = f"{_BAND} {BAND_TITLE}" if self._picture.has_bands else ""
+        widest_label = "10× " if self._axis.reach >= 2 else "1.2× "
+        for place, label in self._axis.ticks(max(len(widest_label) / self._arm, _MIN_TICK_DISTANCE)):
+            column = self._indent + self._arm + round(place * self._arm)
+            scale = f"{scale} ".ljust(column - (len(label) - 1) // 2) + label
+        lines: list[StyledLine] = [[(scale, "dim")]]
+        for footnote in self._footnotes():
+            lines += [[(line, "warn")] for line in wrapped(footnote, self._width, hang="  ")]
+        return lines
+
+    def _footnotes(self) -> Iterator[str]:
+        names_by_reason: dict[tuple[str, str], list[str]] = {}
+        for cells, bar in zip(self._picture.numbers.rows, self._picture.bars, strict=True):
+            if bar.reason and bar.value and (self._labels is _Labels.MARK or self._picture.has_one_reason):
+                names_by_reason.setdefault((bar.mark, bar.reason), []).append(cells[0])
+        for (mark, reason), names in names_by_reason.items():
+            rows = ", ".join(names) if len(names) <= _MAX_NAMED_ROWS else f"{len(names)} rows"
+            yield f"{mark} {'all rows' if self._picture.has_one_reason else rows}: {reason}"
+
+    def _row(self, cells: Sequence[str], bar: ChangeBar) -> StyledLine:
+        numbers = self._numbers(cells)
+        if not bar.value:
+            reason = _shortened(f"{bar.mark} {bar.reason}".strip(), self._width - self._indent)
+            return [(numbers, "dim"), (reason, bar.tone)]
+        runs = groupby(_bar_cells(bar, self._axis, self._arm), itemgetter(1))
+        drawn: StyledLine = [("".join(glyph for glyph, _ in run), style) for style, run in runs]
+        return [(numbers, "plain"), *drawn, *self._label(bar, self._labels)]
+
+    def _numbers(self, cells: Sequence[str]) -> str:
+        shown = (_shortened(cells[0], self._widths[0]), *cells[1:])
+        return "".join(padded(shown[index], size, align_right=index > 0) + _GAP for index, size in self._widths.items())
+
+    def _label(self, bar: ChangeBar, labels: _Labels) -> StyledLine:
+        value = padded(bar.value, self._value_width, align_right=True)
+        words = "" if labels is _Labels.MARK or self._picture.has_one_reason else bar.reason or bar.verdict
+        text = " ".join(filter(None, (f" {value}", bar.mark, words)))
+        if labels is _Labels.MEASURE_AND_WORDS:
+            return [(_GAP + padded(bar.measure, self._measure_width), "dim"), (text, bar.tone)]
+        return [(text, bar.tone)]
+
+    def _label_width(self, labels: _Labels) -> int:
+        drawn = (self._label(bar, labels) for bar in self._picture.bars if bar.value)
+        return max((sum(cell_width(text) for text, _ in label) for label in drawn), default=0)
+
+
+def _total_width(column_widths: Mapping[int, int]) -> int:
+    return sum(size + len(_GAP) for size in column_widths.values())
+
+
+def _column_widths(picture: ChangeBars, room: int, longest_name: int) -> dict[int, int]:
+    """Return the widths of the columns that fit, by their index. A name gets more than ``longest_name`` only from what
+    the numbers leave."""
+    table = picture.numbers
+    columns = zip(table.heading, *table.rows, strict=True)
+    widths = {index: max(map(cell_width, column)) for index, column in enumerate(columns)}
+    whole_name = widths[0]
+    widths[0] = min(whole_name, longest_name)
+    for title in table.optional_columns:
+        if title in table.heading and _total_width(widths) > room:
+            del widths[table.heading.index(title)]
+    widths[0] = min(whole_name, max(widths[0] + room - _total_width(widths), _MIN_NAME_WIDTH))
+    return widths
+
+
+def _shortened(name: str, width: int) -> str:
+    """Cut out the middle, since the steps of a series differ at their end."""
+    if cell_width(name) <= width:
+        return name
+    start = name[: len(name) // 2]
+    end = name[len(name) // 2 :]
+    while cell_width(f"{start}…{end}") > max(width, 1):
+        if len(start) > len(end):
+            start = start[:-1]
+        else:
+            end = end[1:]
+    return f"{start}…{end}"
+
+
+def _bar_cells(bar: ChangeBar, axis: ChangeAxis, arm: int) -> StyledLine:
+    """Return each cell, from the slower end to the faster one."""
+    low, high = bar.band or (1.0, 1.0)
+    slower = _band_cells(round(-axis.place(low) * arm), arm)
+    faster = _band_cells(round(axis.place(high) * arm), arm)
+    if bar.speedup is not None:
+        cells = faster if bar.speedup > 1 else slower
+        length = round(abs(axis.place(bar.speedup)) * arm)
+        if bar.tone != "plain" and bar.speedup != 1:
+            # rounding must not hide on which side of the band's edge the bar ends
+            length = min(max(length, cells.count((_BAND, "faint")) + 1), arm)
+        elif bar.band is not None:
+            length = min(length, cells.count((_BAND, "faint")))
+        style: Style = "dim" if bar.tone == "plain" else bar.tone
+        cells[:length] = [(_BAR, style)] * length
+        if axis.cuts_off(bar.speedup):
+            cells[-1] = (_CUT_OFF_FASTER if bar.speedup > 1 else _CUT_OFF_SLOWER, style)
+    return [*reversed(slower), (_CENTRE, "dim"), *faster]
+
+
+def _band_cells(length: int, arm: int) -> StyledLine:
+    """Return one arm's cells, from the centre outwards."""
+    return [(_BAND, "faint") if cell < length else (" ", "plain") for cell in range(arm)]
