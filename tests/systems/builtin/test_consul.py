@@ -145,6 +145,20 @@ def test_a_stable_server_is_polled_only_for_its_leader_and_a_change_shows_at_onc
     assert poll(reader, answers) == (electing, [SELF])
 
 
+@pytest.mark.parametrize(("commits_per_poll", "readings"), [(0, 8), (1, 2)])
+def test_a_leader_is_read_more_often_only_while_its_entries_stay_uncommitted(commits_per_poll, readings):
+    reader, answers = CONSUL.status_reader(), healthy()
+    agent = json.loads(answers[SELF][1])
+    indexes = []
+    for number in range(70):
+        commit_index = 14 + commits_per_poll * number
+        agent["Stats"]["raft"] |= {"state": "Leader", "commit_index": str(commit_index), "last_log_index": "999"}
+        status, asked = poll(reader, {**answers, SELF: (200, json.dumps(agent).encode())})
+        if SELF in asked and number >= 30:
+            indexes.append(status.vitals.last_log_index)
+    assert indexes == [999] * readings
+
+
 def test_a_server_without_a_vote_is_a_learner_until_it_has_one():
     reader, answers = CONSUL.status_reader(), healthy()
     without = answers[SERVERS][1].replace(b'"Voter":true', b'"Voter":false')
