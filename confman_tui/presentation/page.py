@@ -261,6 +261,8 @@ class ResultPage:
     repeat_commands: tuple[str, ...] = ()
     """For each run that failed, the line for a shell that repeats it. It is never wrapped or cut."""
     repeat_title: str = REPEAT_TITLE
+    repeat_notes: tuple[str, ...] = ()
+    """What must be added to those commands."""
     other_violations: tuple[OtherViolation, ...] = ()
     events: Section = Section(NO_TABLE)
     sections: tuple[Section, ...] = ()

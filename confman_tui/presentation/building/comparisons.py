@@ -27,7 +27,7 @@ from confman_tui.results.comparison.answer import factor_text, overall_answer
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_answer
-from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample
 from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, UncomparedRows
 from confman_tui.results.comparison.row_change import much_worse_changes
@@ -37,6 +37,7 @@ from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import State, VerdictReason, label_of, verdict_from_reasons
 from confman_tui.wording.base import Advice
 from confman_tui.wording.of_messages import ON_FAILED_RUN, ON_UNLIKE_RUNS
+from confman_tui.wording.of_repeats import repeat_notes
 
 _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.CLUSTER: "cluster",
@@ -219,12 +220,14 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
     sections = [_metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
     is_tested = any(comparison.is_tested for comparison in comparisons)
     legend = Table("", (), (), [LEGEND] if is_tested else [])
+    failed_samples = _first_failed_samples(experiment)
     return ResultPage(
         one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
         _experiment_headline(result, has_warnings=bool(remarks)),
         intro=tuple(filter(None, (result.sensitivity, result.beside, *result.identity_lines()))),
         **remark_fields([*remarks, *(Remark("experiment", "note", text) for text in result.notes())]),
-        repeat_commands=_sample_commands(experiment),
+        repeat_commands=tuple(dict.fromkeys(shell_line(sample.reproduce) for sample in failed_samples)),
+        repeat_notes=repeat_notes(need for sample in failed_samples for need in sample.reproduce_needs),
         repeat_title="To repeat a sample that failed",
         sections=(*sections, Section(_samples_table(result), place="wide"), Section.main(legend)),
         id=one_line(experiment.run_id, 120),
@@ -264,13 +267,13 @@ def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Hea
     return _headline(badge, [*(() if decision.failure else changes), pairs_text(result.experiment)])
 
 
-def _sample_commands(experiment: Experiment) -> tuple[str, ...]:
-    """Return the command of each side's first sample that failed."""
-    commands: dict[str, str] = {}
+def _first_failed_samples(experiment: Experiment) -> list[ExperimentSample]:
+    """Return each side's first sample that failed, and has a command."""
+    by_side: dict[str, ExperimentSample] = {}
     for sample in experiment.samples:
         if sample.reproduce and any(reason.code not in (EXIT_OK, EXIT_INTERRUPTED) for reason in sample.reasons):
-            commands.setdefault(sample.side, shell_line(sample.reproduce))
-    return tuple(dict.fromkeys(commands.values()))
+            by_side.setdefault(sample.side, sample)
+    return list(by_side.values())
 
 
 def _samples_table(result: ExperimentResult) -> Table:

@@ -29,6 +29,7 @@ from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.hunt.seen import SeenViolation
 from confman_tui.results.verdict import reasons_of
 from confman_tui.wording import of_hunts as words
+from confman_tui.wording.of_repeats import repeat_notes
 
 _KIND = "hunt"
 _BRIEF_HAPPENINGS = 12
@@ -57,6 +58,7 @@ def hunt_page(result: HuntResult) -> ResultPage:
         sections=(Section(trials_table(result), NO_TABLE, "wide"),),
         repeat_commands=(shell_line(result.reproduce),) if is_found else (),
         repeat_title=words.shrinking_text(result),
+        repeat_notes=repeat_notes(result.shown_trial.command_needs) if result.shown_trial is not None else (),
         other_violations=tuple(_other_violations(result)),
         id=one_line(result.run_id, 120),
         test_cases=_test_cases(result),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INTERRUPTED, Bottleneck, Reason
@@ -44,6 +44,7 @@ from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
+from confman_tui.wording.of_repeats import repeat_notes
 
 _BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
 
@@ -84,7 +85,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         ", ".join(labels),
         scenarios_headline(results, labels=labels),
         **_shared_fields(remarks, sections, results, measurement_notes(results, names)),
-        repeat_commands=_repeat_commands(results),
+        **_repeat_fields(results),
         events=events_section(events),
         graphs=() if several else latency_graphs(results[0].outcome),
     )
@@ -139,7 +140,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
         **_shared_fields(remarks, sections, loads, [*unserved, *timings, *measurement_notes(loads, names)]),
-        repeat_commands=_repeat_commands([drill]),
+        **_repeat_fields([drill]),
         events=happened if is_violated else Section(happened.table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
@@ -186,7 +187,7 @@ def series_page(series: RunSeries) -> ResultPage:
         one_line(series.title, 120),
         series_headline(series),
         **_shared_fields(remarks, sections, series.results, _series_caveats(series, steps)),
-        repeat_commands=_repeat_commands([series] if series.capacity is not None else series.results),
+        **_repeat_fields([series] if series.capacity is not None else series.results),
         events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
     )
@@ -226,14 +227,22 @@ def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult
     return caveats + [f"{where}: {text}" for where, result in steps if (text := node_timings_note(result))]
 
 
-def _repeat_commands(results: Iterable[ScenarioResult | DrillEnded | RunSeries]) -> tuple[str, ...]:
-    """Return the command of each result that has failed by more than an interruption."""
+class _RepeatFields(TypedDict):
+    repeat_commands: tuple[str, ...]
+    repeat_notes: tuple[str, ...]
+
+
+def _repeat_fields(results: Iterable[ScenarioResult | DrillEnded | RunSeries]) -> _RepeatFields:
+    """Return the command of each result that has failed by more than an interruption, and what must be added."""
     failed: list[ScenarioResult] = []
     for result in results:
         for part in runs_in(result) if isinstance(result, ScenarioResult) else [result]:
             if any(reason.code != EXIT_INTERRUPTED for reason in verdict_of(part).failures):
                 failed += runs_in(part)
-    return tuple(dict.fromkeys(shell_line(run.reproduce) for run in failed if run.reproduce))
+    return {
+        "repeat_commands": tuple(dict.fromkeys(shell_line(run.reproduce) for run in failed if run.reproduce)),
+        "repeat_notes": repeat_notes(need for run in failed for need in run.reproduce_needs),
+    }
 
 
 def _incidents_with_violations(result: ScenarioResult, names: NodeNames) -> list[Incident]:

@@ -67,6 +67,7 @@ def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
         Headline(badge_of(verdict, where=_blamed_runs_text(command, earlier_runs)), subject_of(verdict, subject)),
         **remark_fields(map(_shortened, remarks)),
         repeat_commands=tuple(dict.fromkeys(line for page in pages for line in page.repeat_commands)),
+        repeat_notes=tuple(dict.fromkeys(note for page in pages for note in page.repeat_notes)),
         sections=(Section.main(table),),
         brief_caveats=tuple(dict.fromkeys(caveat for page in pages for caveat in page.brief_caveats)),
         footer=tuple(dict.fromkeys(phrase for page in pages for phrase in page.footer)),

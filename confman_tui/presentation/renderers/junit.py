@@ -28,6 +28,8 @@ def render_junit(pages: Sequence[ResultPage]) -> str:
             suite.add_property(name, _xml_safe(value))
         for command in page.repeat_commands:
             suite.add_property("reproduce", command)
+        for note in page.repeat_notes:
+            suite.add_property("reproduce needs", note)
         for case in map(_test_case, page.test_cases):
             name, number = case.name, 1
             while (case.classname, case.name) in taken:

@@ -65,6 +65,7 @@ def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:
         "\n".join(["| | | |", "|---|--:|---|", *tiles]) if tiles else "",
         "\n".join(_remark(remark, max_rows) for remark in (*page.warnings, *page.notes)),
         _repeat_block(page.repeat_title, page.repeat_commands),
+        *map(escape_markdown, page.repeat_notes),
         *(_other_violation(other, max_rows) for other in page.other_violations),
         *(_section(Section(section.below_tiles), max_rows) for section in folded if section.below_tiles),
         *(_section(section, max_rows) for section in page.sections if _is_in_summary(section)),

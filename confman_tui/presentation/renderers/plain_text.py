@@ -160,7 +160,8 @@ def _example_lines(example: Table, width: int) -> list[StyledLine]:
 def repeat_lines(page: ResultPage, width: int) -> list[StyledLine]:
     """Return the commands that repeat the failed runs, unwrapped, so that they can be copied."""
     commands: list[StyledLine] = [[(command, "plain")] for command in page.repeat_commands]
-    return [*paragraph(page.repeat_title, width, "title"), *commands] if commands else []
+    notes = _paragraphs(page.repeat_notes, width, first="  → ", hang="    ")
+    return [*paragraph(page.repeat_title, width, "title"), *commands, *notes] if commands else []
 
 
 def other_violation_lines(other: OtherViolation, width: int) -> list[StyledLine]:

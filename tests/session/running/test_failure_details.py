@@ -4,6 +4,7 @@
 import asyncio
 import shlex
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -14,6 +15,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.faults.control import UnsyncedLoss
 from confman_tui.faults.unsynced_report import DemoWithoutFsync, UnsyncedDataKept
 from confman_tui.presentation.building.advice import advice_for_run
+from confman_tui.presentation.building.session_page import session_page
 from confman_tui.results.reasons.statements import NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import verdict_of
@@ -192,6 +194,35 @@ async def test_faults_from_keys_become_a_schedule():
             tracker.inject(FaultKind.RESTART, node, BY_USER)
         (result,) = await running
         assert settings_of(shlex.join(result.reproduce[1:]), cluster).faults == "kill all @1s for 500ms"
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
+async def test_a_fault_from_a_key_that_no_schedule_can_hold_is_said_to_be_left_out():
+    line = f"{RUN} --faults 'pause follower when caught up for 100ms' --threshold 'failures.count>99'"
+    async with ClusterWithFolders() as cluster, open_session(line, cluster, interactive=True) as (session, _):
+        running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
+        await until(lambda: session.run is not None)
+        await asyncio.sleep(1)
+        session.cluster.incidents.fault_tracker.inject(FaultKind.KILL, cluster.urls[2], BY_USER)
+        (result,) = await running
+    assert result.reproduce_needs == ("faults_by_key",)
+    assert session_page(session.result).repeat_notes == ("it leaves out the faults that you caused with keys",)
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("slow_polls")
+async def test_what_must_be_added_stands_beside_the_command_everywhere(capsys):
+    async with SimulatedCluster() as cluster:
+        own = SimpleNamespace(urls=cluster.urls)
+        ended = await run_command(f"{RUN} --api-key k3y-0f-0urs --threshold 'failures.count>99'", own)
+    note = "it needs your key or token"
+    assert note in ended.stdout
+    cli.main(["runs", "show", "latest"])
+    assert note in capsys.readouterr().out
+    for name in ("report.html", "report.md", "report.xml"):
+        cli.main(["report", "latest", "--output", name])
+        assert note in Path(name).read_text()
 
 
 @pytest.mark.heavy
