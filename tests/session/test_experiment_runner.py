@@ -35,8 +35,9 @@ def experiment(tmp_path, monkeypatch):
         class Taker:
             machine = None
             is_on_busy_machine = False
-            repeat_arguments = ("confman-tui", "--headless")
+            run_to_repeat = None
             finished, is_measured, error, crashes, file_system, pause, found = True, True, None, (), "ext4", None, ()
+            standstill_of_load = None
 
             def __init__(self, *_):
                 self.session, self.log_mentions = (
@@ -89,6 +90,11 @@ async def test_a_disturbed_sample_has_its_whole_pair_taken_again(experiment, num
     assert counted(result) == [(1, True)] * 2 + [(2, False)] * dropped + [(2, True)] * 2 + [(3, True)] * 2
     assert [(one.pair, one.cause, one.seconds) for one in result.experiment.retaken] == [(2, "suspended", 8.0)]
     assert (len(result.experiment.pairs), result.verdict.exit_code) == (3, 0)
+
+
+async def test_a_pair_is_taken_again_if_only_a_worker_stood_still(experiment):
+    result = await experiment({2: {"standstill_of_load": SUSPENDED}})
+    assert [retaken.seconds for retaken in result.experiment.retaken] == [SUSPENDED.seconds]
 
 
 async def test_a_pause_excuses_a_timeout_but_no_lost_write(experiment):

@@ -66,6 +66,14 @@ async def test_an_outage_beside_the_standstill_still_fails_its_limits():
     assert ended.result.thresholds[2].value == pytest.approx(2.5, abs=0.3)
 
 
+async def test_a_standstill_between_two_requests_can_hide_a_stall():
+    cluster = TimedCluster(constant(0.01))
+    asyncio.get_running_loop().call_later(3, asyncio.get_running_loop().stall, 6)
+    expected = {"stall.max<2s": "inconclusive", "stall.max<10s": "held"}
+    ended = await run_with_limits(cluster, "--scenario write-1u --rate 0.5 --duration 11", expected)
+    assert ended.result.outcome.client_stall_s < 1
+
+
 async def test_an_open_loop_is_excused_until_it_has_caught_up():
     expected = dict.fromkeys(("write.max<500ms", "write.p(90)[1s]<500ms", "late.max<1s"), "inconclusive")
     expected |= {"write.max<10ms": "broken", "write.rps>=10": "held"}

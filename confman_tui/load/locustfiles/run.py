@@ -215,7 +215,11 @@ class LocustfileRun(BaseRun):
                 if now() > min(self._kill_at, stopped_at + limit_s):
                     reader.kill()
                     worker.kill()
-                    why = "on_stop or a listener did not return" if stopped else "a task did not yield"
+                    why = (
+                        "on_stop or a listener did not return"
+                        if stopped
+                        else "a task did not yield, or it was suspended"
+                    )
                     self._problems.append(f"{worker.name} was killed because {why}")
                 reader.join(0.05)
 

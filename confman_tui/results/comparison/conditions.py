@@ -127,6 +127,8 @@ def _flaw_of(result: ScenarioResult) -> Flaw | ClusterIncident | None:
     outcome = result.outcome
     if outcome.invalid:
         return Flaw.INVALID
+    if result.load_standstills:  # which no fault or election explains
+        return ClusterIncident.UNOBSERVED
     if result.faults or result.fault_schedule:
         return Flaw.FAULT
     if incidents := incidents_in(result):

@@ -61,4 +61,5 @@ def ran_as_planned(result: ScenarioResult) -> bool:
 
 def can_be_baseline(result: ScenarioResult) -> bool:
     """Return whether the run's settings alone describe it, so that a run with equal settings measures the same."""
-    return ran_as_planned(result) and bool(result.fault_schedule or not incidents_in(result))
+    are_incidents_planned = bool(result.fault_schedule) and not result.load_standstills
+    return ran_as_planned(result) and (are_incidents_planned or not incidents_in(result))

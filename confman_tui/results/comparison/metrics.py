@@ -74,6 +74,7 @@ class Sample:
     """The throughput as 0.9.0 computed it; None unless the run has a measured window."""
     conditions: RunConditions | None = None
     """Set for the runs of a scenario that ``compare`` reads."""
+    load_stood_still: bool = False
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
@@ -84,7 +85,15 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
     values = _without_vague_percentiles(compared, outcome.reads_ok + outcome.writes_ok) | _election_medians(elections)
     if not ran_own_cluster(result):
         values["peak_memory_bytes"] = None  # the memory of a user's node also holds all that it did before the run
-    sample = Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
+    if result.load_standstills:
+        values[FAILURE_RATE.name] = None  # the requests that span a standstill time out
+    sample = Sample(
+        values,
+        outcome.started,
+        _none_if_negative(result.entries_before),
+        completed=not outcome.stopped_early,
+        load_stood_still=bool(result.load_standstills),
+    )
     if outcome.window_s is not None and result.duration_s:
         ended_ok = outcome.requests - outcome.failures + outcome.ok_from_warmup
         sample = replace(sample, rps_by_earlier_rule=ended_ok / result.duration_s)

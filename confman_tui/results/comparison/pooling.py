@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from statistics import median
@@ -11,7 +11,7 @@ from typing import Protocol
 import msgspec
 
 from confman_tui.core.errors import SkippedFileError, UsageError
-from confman_tui.core.text.numbers import plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import earlier_rule
 from confman_tui.results.comparison.conditions import conditions_of
 from confman_tui.results.comparison.disturbances import faults_by_key, load_changes
@@ -95,15 +95,19 @@ def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
     pooled.notes += map(ComparisonNote, left_out)
     if left_out:
         pooled.notes.append(ComparisonNote("", "runs without results are left out", NoteRank.FLAWED_RUN))
-    whole = [sample for sample in pooled.samples if sample.completed]
-    if 0 < len(whole) < len(pooled.samples):
-        left = len(pooled.samples) - len(whole)
-        text = f"left out: {left} run{plural_s(left)} that {'were' if left != 1 else 'was'} stopped early"
-        pooled.notes.append(ComparisonNote(text, text))
+    if whole := [sample for sample in pooled.samples if sample.completed and not sample.load_stood_still]:
+        pooled.notes += (ComparisonNote(text, text) for text in _texts_on_incomplete(pooled.samples))
         pooled.samples = whole
-    elif not whole:
+    elif not any(sample.completed for sample in pooled.samples):
         pooled.notes.append(ComparisonNote(f"{runs[0].id}: stopped early", "stopped early", NoteRank.FLAWED_RUN))
     return pooled
+
+
+def _texts_on_incomplete(samples: Sequence[Sample]) -> Iterator[str]:
+    if stopped := sum(not sample.completed for sample in samples):
+        yield f"left out: {counted(stopped, 'run')} that {'were' if stopped != 1 else 'was'} stopped early"
+    if still := sum(sample.completed and sample.load_stood_still for sample in samples):
+        yield f"left out: {counted(still, 'run')} in which the load stood still"
 
 
 def _pool_scenario(pooled: PooledSamples, run: SavedRun) -> None:

@@ -45,11 +45,12 @@ def compare_samples(
     with_more_keys: OldOrNew | None = None,
     are_comparable: bool = True,
 ) -> tuple[MetricComparison, ...]:
-    """Test the samples, unless grouping the runs has left too few. What no test decides gets a noise band."""
+    """Test the samples, unless grouping the runs has left too few, or a side has only runs whose load stood still.
+    What no test decides gets a noise band."""
     old_runs = list(chain.from_iterable(old))
     new_runs = list(chain.from_iterable(new))
     are_repeats = not has_enough_runs(len(old), len(new)) and any(len(runs) > 1 for runs in (*old, *new))
-    if are_repeats:
+    if are_repeats or any(run.load_stood_still for run in (*old_runs, *new_runs)):
         rows = tuple(_untested(metric, old_runs, new_runs) for metric in metrics)
     else:
         rows = compare_metrics(metrics, *([_centres(metrics, runs) for runs in side] for side in (old, new)))

@@ -162,7 +162,11 @@ def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> Thresho
     )
     if stall_s is not None and checked.failed and threshold.passes(max(0.0, stall_s - own_stall_s)):
         return replace(checked, state=ThresholdState.INCONCLUSIVE, why=lower_bounds.NOT_ALWAYS_OBSERVED)
-    return as_lower_bound(threshold, checked, lower_bounds.of_client_stall(result))
+    if why := lower_bounds.of_client_stall(result):
+        return as_lower_bound(threshold, checked, why)
+    # users that stood still in their think time have missed any stall
+    longest_standstill_s = max((gap.seconds for gap in result.load_standstills), default=0.0)
+    return as_lower_bound(threshold, checked, lower_bounds.NOT_ALWAYS_OBSERVED, longest_standstill_s)
 
 
 def check_elections(threshold: Threshold, elections: Sequence[Election], missed: int | None) -> ThresholdOutcome:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from copy import deepcopy
 from dataclasses import replace
+from math import isclose
 
 from confman_tui.core.periods import Period, covered_s
 from confman_tui.core.silence import MIN_UNOBSERVED_S
@@ -24,6 +25,8 @@ from confman_tui.results.thresholds.request_window import RequestWindow
 
 LOAD_STOOD_STILL = "our load generator stood still"
 _WHILE_OBSERVED = "in the time that was observed"
+_SAME_VALUE = 0.002
+"""The live values and those of the result are rounded differently."""
 _STEPS_TIMED_BY_WRITES = ("first_write_s", "recover90_s")
 
 
@@ -110,7 +113,9 @@ def _recheck_requests(threshold: Threshold, checked: ThresholdOutcome, observed:
 def _with_observed_value(threshold: Threshold, checked: ThresholdOutcome, value: float | None) -> ThresholdOutcome:
     if value is None or threshold.passes(value):
         return as_inconclusive(checked)
-    return checked if value == checked.value else replace(checked, value=value, why=_WHILE_OBSERVED)
+    if isclose(value, checked.value or 0.0, rel_tol=_SAME_VALUE):
+        return checked
+    return replace(checked, value=value, why=_WHILE_OBSERVED)
 
 
 def as_inconclusive(checked: ThresholdOutcome) -> ThresholdOutcome:
