@@ -286,7 +286,7 @@ async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, ca
     lines = session_text(session_page(opened[0].result), "", PLAIN, overview).splitlines()
     answer, *rows = command(capsys, "compare")[1].splitlines()[:8]
     assert lines[:8] == [f"✗ {answer}", *rows]
-    assert answer == second[1].comparison.answer.replace(" are ", " are up to ")
+    assert answer.startswith(second[1].comparison.answer.replace(" are ", " are up to "))
 
 
 async def test_a_headless_suite_begins_with_its_comparison_only_on_a_terminal(monkeypatch):

@@ -257,7 +257,7 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
     line += "; ".join(map(change_text, changes))
     if comparison.new_nodes is not None:
-        line += f"; {'that' if comparison.new_nodes == 'old' else 'this'} run began on new nodes"
+        line += f"; {'that' if comparison.new_nodes == 'old' else 'this'} run's nodes may have been cold"
     if comparison.answer:
         line += f"; {comparison.answer}"
     elif comparison.more_failures is not None:

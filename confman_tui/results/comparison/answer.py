@@ -10,7 +10,6 @@ from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.conditions import LARGE_FACTOR
 from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
 from confman_tui.results.comparison.model import (
-    UNDECIDED_VERDICTS,
     ComparisonUnit,
     ComparisonVerdict,
     Handicap,
@@ -65,20 +64,23 @@ def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
 
 def _verdict_text(comparisons: Sequence[RunComparison]) -> str:
     verdict = words.overall_verdict(comparisons)
-    changes = _changes_outside_band(comparisons)
-    if changes and not _has_tested_verdict(comparisons):
-        text = _large_changes_text(changes, of_several_rows=len(comparisons) > 1)
-    else:
+    if _has_tested_verdict(comparisons):
         texts = words.main_change_texts(comparisons)
         has_room = len(comparisons) == 1 or verdict == words.MIXED_ANSWER
         text = ", ".join(texts if has_room else texts[:1])
-    if verdict == ComparisonVerdict.BETTER and (much_worse := _much_worse_text(comparisons)):
-        return f"partly better: {', but '.join(filter(None, (text, much_worse)))}"
-    return f"{verdict}: {text}" if text else verdict
+    else:
+        text = _large_changes_text(_changes_outside_band(comparisons), of_several_rows=len(comparisons) > 1)
+    much_worse = _much_worse_text(comparisons)
+    joiner = ", and "
+    if much_worse and verdict == ComparisonVerdict.BETTER:
+        verdict = "partly better"
+        joiner = ", but "
+    details = joiner.join(filter(None, (text, much_worse)))
+    return f"{verdict}: {details}" if details else verdict
 
 
 def _no_clear_change_text(comparisons: Sequence[RunComparison], *, with_pointer: bool) -> str:
-    """Name the largest difference, and one that looks much worse. Only small changes get the pointer to ``ab``."""
+    """Name the largest difference, and one that looks much worse."""
     changes = filter(None, map(row_change, comparisons))
     largest = max(changes, key=lambda change: change.factor, default=None)
     if largest is None:
@@ -91,8 +93,12 @@ def _no_clear_change_text(comparisons: Sequence[RunComparison], *, with_pointer:
 
 
 def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
+    """Name the row without a verdict that looks worst, unless a larger change is worse anyway."""
+    worse = [change for change in _changes_outside_band(comparisons) if change.verdict is ComparisonVerdict.WORSE]
     changes = much_worse_changes(comparisons)
-    return _difference_text(changes[0], of_several_rows=True) if changes else ""
+    if not changes or (worse and worse[0].factor >= changes[0].factor):
+        return ""
+    return _difference_text(changes[0], of_several_rows=True)
 
 
 def _difference_text(change: RowChange, *, of_several_rows: bool) -> str:
@@ -125,6 +131,8 @@ def _changes_outside_band(comparisons: Sequence[RunComparison]) -> list[RowChang
 
 def _large_changes_text(changes: Sequence[RowChange], *, of_several_rows: bool) -> str:
     """Name the first change, and one in the opposite direction or else of the other kind of request."""
+    if not changes:
+        return ""
     first, *others = changes
     subject = _subject_of(first)
     verb = "are" if _is_of_speed(first) else "is"
@@ -159,36 +167,29 @@ def _subject_of(change: RowChange) -> str:
 
 
 def row_verdict_texts(comparison: RunComparison) -> tuple[str, ...]:
-    """Return the verdict on one scenario in several lengths, the longest first."""
+    """Return the verdict on one scenario with its change or reason, and then the bare verdict."""
+    return _row_verdict_text(comparison), words.overall_verdict([comparison])
+
+
+def _row_verdict_text(comparison: RunComparison) -> str:
     verdict = words.overall_verdict([comparison])
     change = row_change(comparison)
-    failing = failing_side(comparison.metrics)
     if comparison.new.lost:
-        return "writes lost or diverged", "lost or diverged"
-    if verdict == words.MIXED_ANSWER:
-        return verdict, "partly worse"
-    if failing and (change is None or change.is_of_failures or verdict not in _WORSE_AND_BETTER):
-        text = "more failures" if failing == "new" else "fewer failures"
-        return (f"{verdict}: {text}", verdict) if verdict in _WORSE_AND_BETTER else (text,)
+        return "writes lost or diverged"
+    if change is None or verdict == words.MIXED_ANSWER:
+        return verdict
+    prefix = f"{verdict}: " if verdict in _WORSE_AND_BETTER else ""
+    if (failing := failing_side(comparison.metrics)) and (change.is_of_failures or not prefix):
+        return prefix + ("more failures" if failing == "new" else "fewer failures")
     if _has_tested_verdict([comparison]):
-        return ": ".join([verdict, *words.main_change_texts([comparison])[:1]]), verdict
-    if change is not None and change.left_out:
-        return f"{_NO_VERDICT}: {change.left_out}", change.left_out, _NO_VERDICT
-    if change is not None and change.row.ratio is not None:
-        return _texts_with_band(change, change.row.ratio)
-    decided = [row.verdict for row in comparison.metrics if row.verdict not in UNDECIDED_VERDICTS]
-    return next(iter(decided), verdict), _NO_VERDICT
-
-
-def _texts_with_band(change: RowChange, ratio: SpeedRatio) -> tuple[str, ...]:
-    verdict = change.verdict
+        return ": ".join([verdict, *words.main_change_texts([comparison])[:1]])
+    if change.left_out:
+        return f"{_NO_VERDICT}: {change.left_out}"
+    if (ratio := change.row.ratio) is None:
+        return change.verdict
     is_named = change.row.metric.name in _PARTS_OF_MIX or not _is_of_speed(change)
-    part = f"{_subject_of(change)} " if is_named else ""
-    if ratio.is_large:
-        return f"{verdict}: {part}{change_text(change)}", f"{verdict}: {part}{factor_text(ratio.factor)}", verdict
-    needs = f"needs {factor_text(ratio.needed)}"
-    without_reason = f"{change_text(change)}; {needs}"
-    return part + shortfall_text(ratio), part + without_reason, without_reason, needs
+    subject = f"{_subject_of(change)} " if is_named else ""
+    return prefix + subject + (change_text(change) if ratio.is_large else shortfall_text(ratio))
 
 
 def change_text(change: RowChange) -> str:

@@ -96,7 +96,7 @@ def _compare_pooled(
     new = summarize_side(after, len(new_samples))
     if on_new_nodes := side_on_new_nodes(old.manifests, new.manifests, saved):
         text = new_nodes_text(old.manifests, new.manifests, saved)
-        brief = "began on cold nodes, which can be slower"
+        brief = "the nodes may have been cold"
         notes.append(ComparisonNote(text, brief, NoteRank.HANDICAP, on_new_nodes, Handicap.NEW_NODES))
     notes += notes_on_sides(old, new)
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])

@@ -131,14 +131,14 @@ def both_key_counts_text(result: ScenarioResult | None) -> str:
 
 
 def baseline_text(result: ScenarioResult | None, now: float) -> str:
-    """Say when the run that the change is from has ended, and which was on new nodes; empty without a change."""
+    """Say when the run that the change is from has ended, and which was on cold nodes; empty without a change."""
     if result is None or (comparison := shown_comparison(result)) is None:
         return ""
     is_today = clock_time(comparison.kept_at, "%F") == clock_time(now, "%F")
     text = f"change since {clock_time(comparison.kept_at, '%H:%M' if is_today else '%m-%d %H:%M')}"
     if comparison.new_nodes is None:
         return text
-    return f"{text} ({'that' if comparison.new_nodes == 'old' else 'this'} run had new nodes)"
+    return f"{text} ({'that' if comparison.new_nodes == 'old' else 'this'} run had cold nodes)"
 
 
 def format_change(change: Change) -> str:

@@ -114,5 +114,5 @@ def test_runs_that_are_not_compared_warm_the_nodes_too(tmp_path, earlier_s, verd
     document = comparisons_document(comparisons)
     assert document["verdict"] == verdict
     is_cold = verdict != "better"
-    assert ("old side: began on cold nodes, which can be slower" in brief_notes(comparisons)) == is_cold
+    assert ("old side: the nodes may have been cold" in brief_notes(comparisons)) == is_cold
     assert ("may have been cold" in document["comparisons"][0]["notes"][0]) == is_cold

@@ -258,6 +258,14 @@ def test_a_row_without_a_verdict_that_looks_much_worse_is_in_the_answer(reads, a
     assert overview_page(compared).head.badge.tone == ("warn" if "but" in answer else "good")
 
 
+def test_a_worse_answer_names_no_unchanged_row_but_one_that_looks_much_worse():
+    broken = compare_results(run(), run(**failing(1000)))
+    unchanged = compare_results(run(name="write-1u"), run(11, name="write-1u"))
+    stopped = compare_results(run(name="write-1u"), run(180, name="write-1u", totals={"stopped_early": True}))
+    assert overall_answer([broken, unchanged]).endswith("100 % in write-10u; overall: worse")
+    assert overall_answer([broken, stopped]).endswith("overall: worse: write-1u looks 18× slower")
+
+
 def test_the_headline_is_the_largest_change_also_if_every_row_is_left_out():
     busy = limited_by(Bottleneck.OTHER_PROGRAMS)
     compared = [

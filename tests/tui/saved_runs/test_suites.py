@@ -72,7 +72,7 @@ async def test_after_a_the_table_has_each_change_and_one_key_opens_the_compariso
         assert all(re.search(rf"{name} .* -20 %", text) for name in ALL), text
         assert re.search(r"read-10u .* 1,900→1,180 .* -20 %", text), text
         assert "270→260" not in text
-        assert re.search(r"change since \d\d:\d\d \(this run had new nodes\)", text), text
+        assert re.search(r"change since \d\d:\d\d \(this run had cold nodes\)", text), text
 
         await board.press("C")
         await opened(board, ComparisonOverviewDialog)
