@@ -199,7 +199,7 @@ async def test_faults_from_keys_become_a_schedule():
 @pytest.mark.heavy
 @pytest.mark.usefixtures("slow_polls")
 async def test_a_fault_from_a_key_that_no_schedule_can_hold_is_said_to_be_left_out():
-    line = f"{RUN} --faults 'pause follower when caught up for 100ms' --threshold 'failures.count>99'"
+    line = f"{RUN} --faults 'pause follower after 1 writes for 100ms' --threshold 'failures.count>99'"
     async with ClusterWithFolders() as cluster, open_session(line, cluster, interactive=True) as (session, _):
         running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
         await until(lambda: session.run is not None)
