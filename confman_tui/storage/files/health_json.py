@@ -43,5 +43,6 @@ def _member_document(member: MemberHealth, has_vote: bool | None) -> dict[str, A
         "latency_ms": rounded(member.latency_ms, 3),
         "alarms": None if member.alarms is None else list(member.alarms),
         "evidence": {sign: getattr(member.evidence, sign) for sign in HEALTH_SIGNALS},
+        "catching_up": member.evidence.catching_up,
         "error": member.error or None,
     }
