@@ -59,10 +59,10 @@ def assess(
         outage = unlisted_leader
     if lost_quorum is not None and outage is not None and known.size_unknown:
         outage = lost_quorum
+    if outage is None:
+        outage = nothing_commits
     if outage is not None:
         failures.append(outage)
-    elif nothing_commits is not None:
-        failures.append(nothing_commits)
     follows_unlisted = unlisted_leader is not None and any(member.role is Role.FOLLOWER for member in members)
     findings = [
         *failures,
@@ -70,17 +70,28 @@ def assess(
         *(_broken_link_findings(members) if has_leader else ()),
         *known.findings,
     ]
-    if isinstance(outage, NothingApplied):
+    health = replace(known, findings=_worst_first(findings))
+    return health if failures or not has_leader else _with_failure_tolerance(health)
+
+
+def _worst_first(findings: Sequence[HealthFinding]) -> tuple[HealthFinding, ...]:
+    """Sort the findings. If no member applies anything, that is said once, and not of each."""
+    if any(isinstance(finding, NothingApplied) for finding in findings):
         findings = [finding for finding in findings if type(finding) is not of_members.MemberStalled]
-    findings.sort(key=lambda finding: (list(Severity).index(finding.severity), finding.kind is not Problem.ALARM))
-    if failures or not has_leader:
-        return replace(known, findings=tuple(findings))
-    non_voters = known.unidentified_non_voters
+
+    def rank(finding: HealthFinding) -> tuple[int, bool]:
+        return list(Severity).index(finding.severity), finding.kind is not Problem.ALARM
+
+    return tuple(sorted(findings, key=rank))
+
+
+def _with_failure_tolerance(health: ClusterHealth) -> ClusterHealth:
+    members = health.members
+    non_voters = health.unidentified_non_voters
     catching_up = [member.name for member in members if member.evidence.catching_up]
     return replace(
-        known,
-        findings=tuple(findings),
-        tolerates=0 if known.size_unknown else max(0, failure_tolerance(members, non_voters=non_voters)),
+        health,
+        tolerates=0 if health.size_unknown else max(0, failure_tolerance(members, non_voters=non_voters)),
         tolerates_at_most=max(0, failure_tolerance(members, catching_up, optimistic=True, non_voters=non_voters)),
     )
 
@@ -140,18 +151,30 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
     quorum = quorum_of(health.voter_count)
     if (no_quorum := _no_quorum_finding(health, voters, quorum)) is not None:
         return no_quorum
-    spare_voters = sum(map(_may_replicate, voters)) - quorum
-    if all(_may_replicate(voter) or _only_fails_to_apply(voter) for voter in voters):
-        spare_voters = max(0, spare_voters)  # the leader has committed, so a majority stores what it does not apply
+    spare_voters = _spare_voters(voters, quorum)
     if failing := _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1):
         return _not_serving_finding(failing)
-    stalled_leaders = [voter for voter in voters if voter.role is Role.LEADER and voter.evidence.progresses is False]
-    if has_leader and stalled_leaders and not any(voter.works for voter in voters):
-        return NothingApplied(waiting_on=(stalled_leaders[0].name,))
+    if has_leader and (nothing_applied := _nothing_applied_finding(voters)) is not None:
+        return nothing_applied
     if spare_voters < 0 or not (has_leader or _may_hide_leader(voters, quorum)):
         has_advice = any(member.evidence.not_ready_advice for member in members)
         return NoWorkingLeader(has_leader=has_leader, has_advice_on_members=has_advice)
     return None
+
+
+def _spare_voters(voters: Sequence[MemberHealth], quorum: int) -> int:
+    """Return the number of voters that may work, minus the quorum."""
+    spare = sum(map(_may_replicate, voters)) - quorum
+    if all(_may_replicate(voter) or _only_fails_to_apply(voter) for voter in voters):
+        return max(0, spare)  # the leader has committed, so a majority stores what it does not apply
+    return spare
+
+
+def _nothing_applied_finding(voters: Sequence[MemberHealth]) -> HealthFinding | None:
+    if any(voter.works for voter in voters):
+        return None
+    stalled_leaders = [voter for voter in voters if voter.role is Role.LEADER and voter.evidence.progresses is False]
+    return NothingApplied(waiting_on=(stalled_leaders[0].name,)) if stalled_leaders else None
 
 
 def _may_replicate(voter: MemberHealth) -> bool:
@@ -182,8 +205,7 @@ def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], qu
 def _members_whose_failing_reads_are_an_outage(
     members: Sequence[MemberHealth], spare_voters: int, has_leader: bool
 ) -> list[MemberHealth]:
-    """Return the members that don't serve, or none if the cluster works without them. ``spare_voters`` is the number of
-    voters that may work, minus the quorum."""
+    """Return the members that don't serve, or none if the cluster works without them."""
     failing = [member for member in members if member.evidence.serves is False]
     # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
     unmatched = sum(member.role is Role.UNKNOWN and not member.voter for member in failing)
