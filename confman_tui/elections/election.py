@@ -108,6 +108,8 @@ class Election:
     was_deposed: bool = False
     """Whether the old leader is known to have stopped leading: it stepped down, was killed, or a node won. Without
     terms, only this tells its return from a stall."""
+    is_loss_presumed: bool = False
+    """Whether only failed polls have suggested that the old leader was lost."""
     recover90_at_least_s: float | None = None
     """A lower bound of `recover90_s`, if throughput was not seen to come back. None without an earlier rate."""
 
@@ -174,9 +176,10 @@ def as_shown_by_logs(election: Election) -> Election:
     logged = {event.kind for event in election.events if event.source is EventSource.LOG}
     if logged.isdisjoint({ElectionEventKind.STEP_DOWN, ElectionEventKind.WIN}):
         return election
+    election = replace(election, was_deposed=True, is_loss_presumed=False)
     if election.fault is not None:
-        return replace(election, was_deposed=True, cause=ElectionCause.INJECTED)
-    return replace(election, was_deposed=True, cause=ElectionCause.UNKNOWN, evidence="only the logs show the election")
+        return replace(election, cause=ElectionCause.INJECTED)
+    return replace(election, cause=ElectionCause.UNKNOWN, evidence="only the logs show the election")
 
 
 def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] | None:

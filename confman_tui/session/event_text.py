@@ -122,6 +122,8 @@ def _election_line(
             return None  # so has the restart
         case ElectionMeasured(election) if election.has_others_stall and (event.stall_ended or event.freed):
             return None  # those users and writes waited for something else
+        case ElectionMeasured(election) if election.origin in logged_election_starts and _had_no_effect(election):
+            return None
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
@@ -133,6 +135,13 @@ def _election_line(
             return _throughput_recovery_line(election)
     one = event.election
     return EventLine(shown_elected_at(one), "◔", election_text(one, names), Topic.CLUSTER, election_log_level(one))
+
+
+def _had_no_effect(election: Election) -> bool:
+    """Return whether the leader only missed polls, so that clients have nothing to recover from."""
+    return election.is_loss_presumed and not (
+        election.without_writes_s or election.stalled_users or election.stuck_writes
+    )
 
 
 def _later_finding_line(election: Election, names: NodeNames, now: float) -> EventLine:

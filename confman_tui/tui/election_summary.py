@@ -24,6 +24,8 @@ def cause_label(election: Election, names: NodeNames) -> str:
 
 def outcome_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
     """Return the outcome as text: the new leader and term, no leader yet, or that the old leader stayed."""
+    if election.new_leader is None and election.is_loss_presumed:
+        return "→ no election seen"
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
     term = "" if election.term_after is None else f", term {election.term_after}"
@@ -55,6 +57,6 @@ def why_text(election: Election, names: NodeNames) -> str:
 
 def election_summary_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
     cause = cause_label(election, names)
-    opening = "" if election.stalled else "election after "
+    opening = "" if election.stalled or election.is_loss_presumed else "election after "
     head = f"{opening}{cause} {outcome_text(election, names, ongoing=ongoing)}"
     return clean(": ".join(filter(None, (head, cost_text(election)))))

@@ -46,4 +46,7 @@ async def test_a_leader_that_stopped_leading_and_returns_was_elected(status_of, 
 async def test_a_leader_that_only_missed_polls_was_not_elected():
     ended, lines = await watch_while(lambda node: 0, is_silent=True)
     assert ended.exit_code == 0
-    assert {line["stalled"] for line in lines if line["event"] == "election"} == {True}
+    elections = [line for line in lines if line["event"] == "election"]
+    assert {(election["stalled"], election["is_loss_presumed"]) for election in elections} == {(True, True)}
+    assert "did not respond" in elections[-1]["explanation"]
+    assert not {"follows_dead_leader", "loss_confirmed"} & {line["event"] for line in lines}

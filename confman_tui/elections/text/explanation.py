@@ -42,7 +42,9 @@ def explanation_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     start = _start_text(election, name_of)
     if not start:
         return ""
-    if is_only_stall(election):
+    if election.is_loss_presumed:
+        sentences = [start]
+    elif is_only_stall(election):
         sentences = [start, f"{name_of(election.old_leader)} stayed the leader, so there was no election"]
     else:
         time = "; then ".join(clause.text([seconds]) for clause, seconds in _delay_clauses(election, name_of))
@@ -101,7 +103,10 @@ def downtime_start_text(election: Election) -> str:
 
 
 def is_only_stall(election: Election) -> bool:
-    """Return whether there was no election. Without terms, a leader that stepped down has won one."""
+    """Return whether there was no election, or is none so far. Without terms, a leader that stepped down has won one,
+    although the runs of earlier versions call that a stall."""
+    if election.is_loss_presumed:
+        return True
     return election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election))
 
 
@@ -114,7 +119,7 @@ def _start_text(election: Election, name_of: NodeNames) -> str:
         return _fault_text(election, election.fault, name_of) if election.events else ""
     if election.shown_diagnosis is None:
         return ""
-    was_replaced = not election.stalled or _has_stepped_down(election)
+    was_replaced = not (election.stalled or election.is_loss_presumed) or _has_stepped_down(election)
     return diagnosis_text(election.shown_diagnosis, name_of, was_replaced=was_replaced)
 
 
@@ -123,7 +128,8 @@ def election_advice_text(election: Election) -> str:
     if election.diagnosis is None or election.is_restart:
         return ""
     has_logs = election.context.library is not None
-    return advice_text(election.diagnosis, has_logs=has_logs, was_replaced=not election.stalled)
+    was_replaced = not (election.stalled or election.is_loss_presumed)
+    return advice_text(election.diagnosis, has_logs=has_logs, was_replaced=was_replaced)
 
 
 def _fault_text(election: Election, fault: Fault, name_of: NodeNames) -> str:

@@ -154,6 +154,8 @@ class ElectionMeter:
         if fact.kind is FactKind.TERM_ADVANCED and fact.term is not None:
             self._term_increases.append((seen, fact.term))
             self._on_term_seen(seen, fact.term)
+        elif fact.kind is FactKind.LOSS_CONFIRMED and opened is not None:
+            opened.is_loss_presumed = False
         elif fact.kind is FactKind.ELECTED:
             self._on_leadership_claim(seen, fact.term)
         elif fact.kind is FactKind.LEADER_SERVING:
@@ -205,6 +207,7 @@ class ElectionMeter:
             else:
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
                 opened.last_lost_at = step.at if node == opened.old_leader else opened.last_lost_at
+                opened.is_loss_presumed = opened.is_loss_presumed and fact.is_presumed
                 return ()
         elif opened is not None:
             ended = self._measure_recovery(opened, step.at - step.uncertainty, is_last_chance=True)
@@ -216,6 +219,7 @@ class ElectionMeter:
         opened.steady_load_since = max(self._load_since, self._undisturbed_since)
         opened.last_lost_at, opened.old_leader_since = step.at, self._leading_since
         opened.may_have_resigned = self._may_resign
+        opened.is_loss_presumed = fact.is_presumed
         if self._view is not None:
             opened.membership = self._view.membership
         self._attribute_to_fault(opened)

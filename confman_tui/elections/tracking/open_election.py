@@ -69,6 +69,7 @@ class OpenElection:
     old_leader_stepped_down: bool = False
     was_deposed: bool = False
     """Whether a poll has shown the old leader in another role, or another node as the leader."""
+    is_loss_presumed: bool = False
     old_leader_left: bool = False
     """Whether the old leader left the cluster, or exited after stepping down."""
     may_have_resigned: bool = False
@@ -138,6 +139,7 @@ class OpenElection:
             # A poll sent just before the fault can be the first to be affected.
             return None if step is None else max(0.0, step.at - self.origin)
 
+        was_deposed = self.was_deposed or self._has_ended_old_leader
         rounds = 0
         if self.term_before is not None and self.term_after is not None:
             rounds = max(0, self.term_after - self.term_before)
@@ -159,7 +161,8 @@ class OpenElection:
             uncertainty_s=max(step.uncertainty for step in steps if step is not None),
             write_uncertainty_s=0.0,
             detected_s=max(0.0, self.lost_seen_at - self.origin),
-            was_deposed=self.was_deposed or self._has_ended_old_leader,
+            was_deposed=was_deposed,
+            is_loss_presumed=self.is_loss_presumed and not was_deposed,
         )
         until = (serving or self.lost).at
         if self.has_write_since_serving(writes):

@@ -170,6 +170,8 @@ def _leaders_text(election: Election, name_of: NodeNames, *, is_ongoing: bool) -
         return f"{name_of(election.new_leader)} is still the leader"
     if election.new_leader is not None:
         outcome = name_of(election.new_leader)
+    elif election.is_loss_presumed:
+        outcome = "no election seen"
     else:
         outcome = "electing" if is_ongoing else "no winner"
     return outcome if election.old_leader is None else f"{name_of(election.old_leader)} → {outcome}"

@@ -47,6 +47,8 @@ def short_cause(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if election.is_restart:
         return "restart"
     leader = name_of(election.old_leader)
+    if election.is_loss_presumed:
+        return f"{leader} missed polls"
     if (diagnosis := election.shown_diagnosis) is None:
         is_named = election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION)
         return f"{election.cause}, {leader}" if is_named else f"{leader} lost"

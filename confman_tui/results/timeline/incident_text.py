@@ -112,7 +112,8 @@ def open_election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str
     diagnosis = election.shown_diagnosis
     if diagnosis is None or election.fault is not None or election.is_restart:
         return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
-    text = f"{outcome}. {diagnosis_text(diagnosis, name_of)}. {unusual_lines_text(diagnosis, name_of)}"
+    seen = diagnosis_text(diagnosis, name_of, was_replaced=not election.is_loss_presumed)
+    text = f"{outcome}. {seen}. {unusual_lines_text(diagnosis, name_of)}"
     return with_advice(text.rstrip(), election_advice_text(election))
 
 
@@ -120,6 +121,8 @@ def election_outcome_text(election: Election, name_of: NodeNames = NO_NAMES) -> 
     if election.is_restart and election.new_leader is not None:
         term = "" if election.term_after is None else f" term {election.term_after}"
         return f"{name_of(election.new_leader)} leads{term}"
+    if election.is_loss_presumed:
+        return _silence_outcome_text(election, name_of)
     how = "leads again, still" if election.leader_stayed else "took over" if election.may_be_transfer else "elected"
     text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
@@ -133,6 +136,13 @@ def election_outcome_text(election: Election, name_of: NodeNames = NO_NAMES) -> 
         return f"{text}{' ' if election.leader_stayed else ', serving '}after {times.serving_s:.2f} s"
     serving = "" if times.serves_at_once else f", serving after {times.serving_s:.2f} s"
     return f"{text} after {times.elected_s:.2f} s{serving}"
+
+
+def _silence_outcome_text(election: Election, name_of: NodeNames) -> str:
+    if election.new_leader is None:
+        return "no election was seen"
+    term = "" if election.term_after is None else f", in term {election.term_after}"
+    return f"{name_of(election.new_leader)} still leads{term}"
 
 
 def stalled_writes_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:

@@ -182,7 +182,7 @@ def open_election_incident(election: Election, name_of: NodeNames) -> Incident:
 
 
 def _election_incidents(election: Election, name_of: NodeNames) -> Iterator[Incident]:
-    if election.lost_s is not None and not election.is_restart:
+    if election.lost_s is not None and not (election.is_restart or election.is_loss_presumed):
         what = "is not seen to lead" if is_only_stall(election) else "is no longer the leader"
         text = f"{name_of(election.old_leader)} {what}"
         yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)

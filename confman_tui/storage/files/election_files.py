@@ -67,6 +67,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
         "recover90_at_least_s": rounded(election.recover90_at_least_s),
         "has_others_stall": election.has_others_stall,
         "was_deposed": election.was_deposed,
+        "is_loss_presumed": election.is_loss_presumed,
         "events": to_json(election.events),
         "context": to_json(election.context),
     }

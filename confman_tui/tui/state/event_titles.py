@@ -45,7 +45,7 @@ def election_titles(election: Election, names: NodeNames, *, ongoing: bool) -> T
     return (
         headline_text(election, names, ongoing=ongoing),
         f"{cause_label(election, names)} {outcome}",
-        f"election {outcome}",
+        f"{'stall' if election.is_loss_presumed else 'election'} {outcome}",
     )
 
 

@@ -58,7 +58,7 @@ _KEYS = {
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users "
         "explanation diagnosis restart_away_s has_others_stall was_deposed events context injected_fault "
-        "recover90_at_least_s"
+        "is_loss_presumed recover90_at_least_s"
     ),
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (
@@ -85,7 +85,7 @@ _KEYS = {
         "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts "
         "diagnosis had_election unobserved_s"
     ),
-    "unobserved": "start end seconds cause node asleep_s stalled_by failed_process",
+    "unobserved": "start end seconds cause node asleep_s had_errors stalled_by failed_process",
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
