@@ -16,6 +16,7 @@ from confman_tui.settings.scenarios import shown_run_name
 SCHEMA_VERSION = 9
 """Version of ``run.json``, to be raised by one with every addition."""
 _FIRST_VERSION_WITH_WINDOW = 8
+_FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE = 9
 
 RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment", "hunt"]
 
@@ -238,6 +239,11 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def has_measured_window(self) -> bool:
         return self.schema_version >= _FIRST_VERSION_WITH_WINDOW
+
+    @property
+    def may_count_queue_and_probe(self) -> bool:
+        """Whether a queue at the run's end, and after an election the probe's writes, may count as throughput."""
+        return self.schema_version < _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE
 
     @property
     def has_newer_schema(self) -> bool:

@@ -81,6 +81,8 @@ def compared_with(
     changes = tuple(replace(change, has_noise_band=True) for change in found if change is not None)
     if not (changes and same_settings(old_manifest, new_manifest)):
         return result
+    if old_manifest.may_count_queue_and_probe and any(map(_has_backlog, (saved, result))):
+        return result  # the two throughputs follow different rules
     more_failures = side_with_more_failures(_failure_rates(saved), _failure_rates(result))
     if more_failures is not None:
         changes = tuple(replace(change, noise=None) for change in changes)
@@ -104,6 +106,10 @@ def _with_large_changes(comparison: Comparison, compared: RunComparison) -> Comp
     has_verdict = any(row.better_side for row in compared.metrics)
     changes = tuple(replace(change, is_large=change.measure in large) for change in comparison.changes)
     return replace(comparison, changes=changes, answer=overall_answer([compared]) if has_verdict else "")
+
+
+def _has_backlog(result: ScenarioResult) -> bool:
+    return any(run.outcome.backlog_of() for run in result.parts or [result])
 
 
 def _failure_rates(result: ScenarioResult) -> list[float]:

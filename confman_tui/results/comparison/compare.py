@@ -87,10 +87,11 @@ def _compare_pooled(
     if reasons and not anyway:
         raise NotComparableError(name, reasons, "; ".join(obstacles))
     notes = [replace(note, side="old") for note in before.notes] + [replace(note, side="new") for note in after.notes]
-    if earlier_rule.rules_differ([*before.samples, *after.samples]):
-        before.use_earlier_rule()
-        after.use_earlier_rule()
-        notes.append(ComparisonNote(earlier_rule.NOTE, earlier_rule.NOTE))
+    as_saved = [*before.samples, *after.samples]
+    before.use_oldest_rule(as_saved)
+    after.use_oldest_rule(as_saved)
+    if note_on_rule := earlier_rule.note_on_rule(as_saved, [*before.samples, *after.samples]):
+        notes.append(ComparisonNote(note_on_rule, note_on_rule))
     old_samples, new_samples = independent_samples(before.samples, after.samples)
     old = summarize_side(before, len(old_samples))
     new = summarize_side(after, len(new_samples))
@@ -134,9 +135,7 @@ def _without_explained_verdicts(
     rows: Sequence[MetricComparison], before: PooledSamples, after: PooledSamples
 ) -> tuple[MetricComparison, ...]:
     rows = without_unproven_verdicts(rows, before.lower_bounds, after.lower_bounds)
-    if earlier_rule.rules_differ([*before.samples, *after.samples]):
-        return tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in rows)
-    return rows
+    return tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in rows)
 
 
 def _obstacles(before: PooledSamples, after: PooledSamples, *, anyway: bool = False) -> dict[str, list[str]]:

@@ -1,8 +1,12 @@
-"""Compares runs that have a measured window with runs of 0.9.0 or earlier, which have none.
+"""Compares runs of releases that measured differently. A saved run keeps its values, so the later run's throughput is
+computed as the earlier release would have done it.
 
-Those runs divided by their whole duration, and counted the warm-up's requests that ended in it. Their window can't be
-recovered, so throughput is compared by their rule. Their latencies include the warm-up's last requests and, in an open
-loop, the start of the users, which can't be taken out."""
+- 0.9.0 and earlier had no measured window. They divided by the whole duration, and counted the warm-up's requests that
+  ended in it. Their latencies include the warm-up's last requests and, in an open loop, the start of the users, which
+  can't be taken out.
+- 0.10.0 counted a queue at the end as throughput, unless it was an open loop's and still growing.
+- All of these counted the probe's writes in the time until throughput was back, which can't be taken out either.
+"""
 
 from __future__ import annotations
 
@@ -10,31 +14,79 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.results.comparison.metrics import THROUGHPUT, Sample
 from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, MetricComparison
 from confman_tui.results.comparison.withheld import withheld
 from confman_tui.results.manifest import Manifest
 
 NOTE = "some runs are of 0.9.0 or earlier, so throughput is compared as there: with the wait for the last responses"
+NOTE_ON_QUEUES = "some runs are of 0.10.0, so throughput is compared as there, where a queue at the end could count"
+_MAX_WAIT_WITHOUT_QUEUE = 0.03
+"""An open loop that waited for its last responses for less than this share of its window had no queue that matters."""
 
 
 def rules_differ(samples: Sequence[Sample]) -> bool:
+    """Return whether only some of the samples have a measured window."""
     return len({sample.rps_by_earlier_rule is None for sample in samples}) > 1
 
 
+def by_oldest_rule(samples: Sequence[Sample], all_samples: Sequence[Sample], run: Manifest) -> list[Sample]:
+    """Return one side's samples, with the throughput by the rule of the oldest release on either side."""
+    if rules_differ(all_samples):
+        return [by_earlier_rule(sample, run) for sample in samples]
+    older = [sample.outcome for sample in all_samples if sample.outcome and sample.may_count_queue]
+    return [_by_rule_of(older, sample) for sample in samples] if older else list(samples)
+
+
 def by_earlier_rule(sample: Sample, run: Manifest) -> Sample:
-    """Return the sample with the throughput of the earlier rule. What exceeds the rate was the warm-up's backlog."""
+    """Return the sample with the throughput of 0.9.0. What exceeds the rate was the warm-up's backlog."""
     rps = sample.rps_by_earlier_rule or sample.values.get(THROUGHPUT.name) or 0.0
-    return replace(sample, values={**sample.values, THROUGHPUT.name: min(rps, run.rate or inf)})
+    return _with_throughput(sample, min(rps, run.rate or inf))
+
+
+def _by_rule_of(older: Sequence[RunOutcome], sample: Sample) -> Sample:
+    """Return the sample with the throughput of 0.10.0. Whether that would have found an open loop's queue to be growing
+    is not recorded, so it is taken to be as in the ``older`` runs."""
+    outcome = sample.outcome
+    if outcome is None or sample.may_count_queue or not outcome.backlog_of():
+        return sample
+    successes = outcome.reads_ok + outcome.writes_ok
+    if any(run.backlog_of() for run in older):
+        successes -= max(0, outcome.ok_after_window - outcome.ok_from_warmup)
+    elif not any(map(_may_have_counted_queue, older)):
+        return sample
+    return _with_throughput(sample, successes / outcome.measured_s)
+
+
+def _may_have_counted_queue(run: RunOutcome) -> bool:
+    is_closed_loop = run.uncorrected is None
+    return is_closed_loop or run.final_wait_s > _MAX_WAIT_WITHOUT_QUEUE * run.measured_s
+
+
+def _with_throughput(sample: Sample, rps: float) -> Sample:
+    return replace(sample, values={**sample.values, THROUGHPUT.name: rps})
+
+
+def note_on_rule(saved: Sequence[Sample], compared: Sequence[Sample]) -> str:
+    """Say why the compared throughputs are not the saved ones; empty if they are."""
+    if rules_differ(saved):
+        return NOTE
+    return NOTE_ON_QUEUES if list(saved) != list(compared) else ""
 
 
 def without_gain_by_rule(row: MetricComparison, old: Sequence[Manifest], new: Sequence[Manifest]) -> MetricComparison:
-    """Withhold the verdict on a latency that the earlier rule alone may have made longer."""
-    if row.metric.unit is not ComparisonUnit.MICROSECONDS or row.better_side is None:
+    """Withhold the verdict on a time that an earlier rule alone may have changed."""
+    if row.better_side is None:
         return row
-    slower = [run for run in (old if row.better_side == "new" else new) if not run.has_measured_window]
-    if row.metric.name.endswith("p50_us"):
-        is_affected = any(run.rate and run.warmup_s for run in slower)
-    else:
-        is_affected = any(run.rate or run.warmup_s for run in slower)
+    runs = (*old, *new)
+    is_affected = False
+    if row.metric.name == "recover90_s":
+        is_affected = len({run.may_count_queue_and_probe for run in runs}) > 1
+    elif row.metric.unit is ComparisonUnit.MICROSECONDS and any(run.has_measured_window for run in runs):
+        slower = [run for run in (old if row.better_side == "new" else new) if not run.has_measured_window]
+        if row.metric.name.endswith("p50_us"):
+            is_affected = any(run.rate and run.warmup_s for run in slower)
+        else:
+            is_affected = any(run.rate or run.warmup_s for run in slower)
     return withheld(row, ComparisonVerdict.RULES_DIFFER) if is_affected else row

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from statistics import fmean, median
 
 from confman_tui.elections.election import Election
+from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.results import metrics as table
 from confman_tui.results.comparison.conditions import RunConditions
 from confman_tui.results.comparison.model import (
@@ -75,6 +76,10 @@ class Sample:
     conditions: RunConditions | None = None
     """Set for the runs of a scenario that ``compare`` reads."""
     load_stood_still: bool = False
+    outcome: RunOutcome | None = None
+    """Set if the run has a measured window."""
+    may_count_queue: bool = False
+    """Whether the run is of 0.10.0 or earlier."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
@@ -96,7 +101,7 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
     )
     if outcome.window_s is not None and result.duration_s:
         ended_ok = outcome.requests - outcome.failures + outcome.ok_from_warmup
-        sample = replace(sample, rps_by_earlier_rule=ended_ok / result.duration_s)
+        sample = replace(sample, rps_by_earlier_rule=ended_ok / result.duration_s, outcome=outcome)
     return replace(sample, lower_bounds=table.lower_bounds_in(result))
 
 

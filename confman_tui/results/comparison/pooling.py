@@ -70,13 +70,16 @@ class PooledSamples(msgspec.Struct):
     def lower_bounds(self) -> set[str]:
         return {name for sample in self.samples for name in sample.lower_bounds}
 
-    def use_earlier_rule(self) -> None:
-        self.samples = [earlier_rule.by_earlier_rule(sample, self.manifests[0]) for sample in self.samples]
+    def use_oldest_rule(self, all_samples: Sequence[Sample]) -> None:
+        self.samples = earlier_rule.by_oldest_rule(self.samples, all_samples, self.manifests[0])
 
     def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
         self.manifests.append(manifest)
         invocation = manifest.group or manifest.id
-        self.samples += [replace(sample, started=manifest.started, invocation=invocation) for sample in samples]
+        may_count_queue = manifest.may_count_queue_and_probe
+        for sample in samples:
+            sample = replace(sample, started=manifest.started, invocation=invocation, may_count_queue=may_count_queue)
+            self.samples.append(sample)
 
 
 def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
