@@ -7,7 +7,6 @@ pressed, and the program's own screenshot key saves what is on its screen. The a
 
 from __future__ import annotations
 
-import subprocess
 import sys
 import tempfile
 import time
@@ -94,30 +93,24 @@ def launched_drill(screen: TerminalProgram, target: Path) -> None:
 
 
 def runs_to_compare(home: Path) -> None:
-    """Four runs of ten writers, in turn with four more beside three processes that spin."""
-    arguments = ["--demo", "--demo-ports", "auto", "--headless", "--scenario", "write-10u", "--duration", "8"]
-    for label, spinners in (("quiet machine", 0), ("busy machine", 3)) * 4:
-        spinning = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(spinners)]
-        try:
-            done = run([*arguments, "--label", label], home, timeout_s=300.0)
-        finally:
-            for process in spinning:
-                process.kill()
-                process.wait()
+    """The default scenarios, before and after 10 ms are added between the nodes."""
+    arguments = ["--demo", "--demo-ports", "auto", "--headless", "--duration", "5"]
+    for side in (["--label", "before"], ["--label", "after", "--demo-rtt", "10ms"]):
+        done = run([*arguments, *side], home, timeout_s=300.0)
         if done.returncode:
             raise SystemExit(done.stderr)
 
 
 def comparison(screen: TerminalProgram, target: Path) -> None:
-    """The latest runs of both labels, side by side."""
+    """Both suites, compared from the run history."""
     screen.wait_idle()
     screen.press("h")
-    screen.wait_shows("busy machine")
+    screen.wait_shows("after")
     for key in (" ", " "):
         screen.press(key)
         time.sleep(0.7)
     screen.press("c")
-    screen.wait_shows("by latency")
+    screen.wait_shows("by percentile")
     time.sleep(2.0)
     picture(screen, target)
     screen.press(ESCAPE)

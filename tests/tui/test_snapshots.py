@@ -5,8 +5,11 @@ import time
 import pytest
 
 from confman_tui.cluster.states import NodeState
+from confman_tui.presentation.commands.paired_runs import compare_all
 from confman_tui.session.events import ClusterChanged, Event, Phase, PhaseChanged, SeriesEnded
-from tests.support import election_stories, result_samples, screen_story
+from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
+from tests.support import election_stories, result_samples, screen_runs, screen_story
 from tests.support.fake_session import FakeSession
 from tests.support.screen import ScreenUnderTest, TestClock, make_app
 
@@ -116,3 +119,25 @@ def test_a_sweep(tmp_path, snap_compare, size):
 def test_the_election_view(tmp_path, snap_compare, election, size):
     app, before = staged(tmp_path, "W", events=election_stories.run_with(election()))
     assert snap_compare(app, terminal_size=size, run_before=before)
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=lambda size: f"{size[0]}x{size[1]}")
+def test_a_comparison(tmp_path, snap_compare, size):
+    old = {"write-1u": 1.0, "write-10u": 1.0, "read-1u": 4.0, "read-10u": 1.0}
+    new = {"write-1u": 1.3, "write-10u": 3.0, "read-1u": 1.0, "read-10u": 2.0, "mixed-10u": 1.0}
+    for label, began, slowness in (("before", screen_story.START - 900, old), ("after", screen_story.START - 400, new)):
+        for place, (name, slower) in enumerate(slowness.items()):
+            has_election = (label, name) == ("after", "read-10u")
+            result = screen_runs.result(name, began + 20 * place, slower=slower, election=has_election)
+            screen_runs.keep(tmp_path, result, label=label)
+    store = RunStore(tmp_path)
+    comparisons, problems = compare_all(store.runs_with_label("before"), store.runs_with_label("after"), anyway=True)
+    app, before = staged(tmp_path, events=[])
+
+    async def compare(pilot):
+        await before(pilot)
+        await app.push_screen(ComparisonOverviewDialog(comparisons, problems, app.renderer, None, None))
+        await pilot.pause()
+
+    assert snap_compare(app, terminal_size=size, run_before=compare)

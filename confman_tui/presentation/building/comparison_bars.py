@@ -104,8 +104,8 @@ def _bar_of_change(change: RowChange) -> ChangeBar:
     row = change.row
     tone = _tone_of(change)
     band = _band_ends(change)
-    band_text = _band_text(change) if band else ""
-    about_band = f"{BAND_TITLE}: {band_text}" if band else _without_band_text(change)
+    band_texts = _band_texts(change) if band else []
+    about_band = f"{BAND_TITLE}: {', '.join(band_texts)}" if band else _without_band_text(change)
     is_mixed = words.overall_verdict([change.comparison]) == words.MIXED_ANSWER
     return ChangeBar(
         speedup=change.speedup,
@@ -116,7 +116,7 @@ def _bar_of_change(change: RowChange) -> ChangeBar:
         mark=_MARKS[tone],
         verdict="partly worse" if is_mixed else str(row.verdict) if row.better_side else "",
         reason=change.left_out,
-        band_text=band_text,
+        band_texts=tuple(band_texts),
         explanation=f"{_measure_text(row)} · {about_band}",
     )
 
@@ -171,10 +171,10 @@ def _speedup_of(row: MetricComparison, change: float) -> float:
     return 1 / (1 + change) if change > -1 else inf
 
 
-def _band_text(change: RowChange) -> str:
+def _band_texts(change: RowChange) -> list[str]:
     if change.band is None:
-        return f"the test's 95 % interval, {words.interval_text(change.row)}"
-    return ", ".join(_widths_texts(change.band))
+        return [f"the test's 95 % interval, {words.interval_text(change.row)}"]
+    return _widths_texts(change.band)
 
 
 def _without_band_text(change: RowChange) -> str:

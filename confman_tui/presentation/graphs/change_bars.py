@@ -38,10 +38,10 @@ class ChangeBar(msgspec.Struct, frozen=True, kw_only=True):
     """The mark as a word, for where there is room."""
     reason: str = ""
     """Why the row can't get a verdict, in a few words. It is shown at any width."""
-    band_text: str = ""
-    """Why the band is as wide as it is."""
+    band_texts: tuple[str, ...] = ()
+    """Why the band is as wide as it is, a text for each cause."""
     explanation: str = ""
-    """What the bar measures, followed by the ``band_text`` or by why there is no band."""
+    """What the bar measures, followed by the ``band_texts`` or by why there is no band."""
 
 
 class ChangeAxis(msgspec.Struct, frozen=True):
@@ -79,6 +79,18 @@ class ChangeBars(msgspec.Struct, frozen=True):
         bar = self.bars[row]
         name = f" of {self.numbers.rows[row][0]}" if with_name and len(self.bars) > 1 else ""
         return f"bar{name}: {bar.explanation}" if bar.value else bar.explanation
+
+    @property
+    def band_notes(self) -> list[str]:
+        """Each of the ``band_texts`` once, with the names of its rows unless every band has it."""
+        names_by_text: dict[str, list[str]] = {}
+        for cells, bar in zip(self.numbers.rows, self.bars, strict=True):
+            for text in bar.band_texts:
+                names_by_text.setdefault(text, []).append(cells[0])
+        band_count = sum(bar.band is not None for bar in self.bars)
+        return [
+            text if len(names) == band_count else f"{', '.join(names)}: {text}" for text, names in names_by_text.items()
+        ]
 
     @property
     def has_bands(self) -> bool:

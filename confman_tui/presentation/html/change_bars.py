@@ -14,7 +14,7 @@ _BAR_HEIGHT = 12
 _TEXT_HEIGHT = 16
 _ARM_PERCENT = 46
 """From the centre to each end. The rest is for the outermost labels, and for the tip of a bar that is cut off."""
-_TICK_DISTANCE = 0.2
+_TICK_DISTANCE = 0.28
 
 
 def draw_bar(bar: ChangeBar, axis: ChangeAxis) -> Markup:
