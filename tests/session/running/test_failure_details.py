@@ -204,7 +204,7 @@ async def test_a_fault_from_a_key_that_no_schedule_can_hold_is_said_to_be_left_o
         running = asyncio.create_task(run_scenarios_in_turn(session, ["write-1u"]))
         await until(lambda: session.run is not None)
         await asyncio.sleep(1)
-        session.cluster.incidents.fault_tracker.inject(FaultKind.KILL, cluster.urls[2], BY_USER)
+        session.cluster.incidents.fault_tracker.inject(FaultKind.KILL, cluster.urls[2], BY_USER, keep_quorum=False)
         (result,) = await running
     assert result.reproduce_needs == ("faults_by_key",)
     assert session_page(session.result).repeat_notes == ("it leaves out the faults that you caused with keys",)
