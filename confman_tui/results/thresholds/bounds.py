@@ -1,12 +1,27 @@
-"""Checks a threshold against a value that is exact, a lower bound or unknown."""
+"""Aggregates values, and checks a threshold against a value that is exact, a lower bound or unknown."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.core.percentiles import percentile
 from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold
+
+
+def aggregate(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
+    """Return the count, total, mean (``percent`` is None) or percentile; the last two are None without values."""
+    if aggregation == "count":
+        return float(len(values))
+    if aggregation == "total":
+        return sum(values)
+    if not values:
+        return None
+    if percent is None:
+        return sum(values) / len(values)
+    return min(values) if percent == 0 else percentile(values, percent)
 
 
 def threshold_result(

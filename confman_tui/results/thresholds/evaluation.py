@@ -12,19 +12,17 @@ from typing import Protocol
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.unobserved import own_stalls_among
-from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
+from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.core.periods import covered_s
-from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
-from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.results import lower_bounds
-from confman_tui.results.disruptions import Outage
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.thresholds.bounds import as_lower_bound, check_value, threshold_result
+from confman_tui.results.thresholds.bounds import aggregate, as_lower_bound, check_value
+from confman_tui.results.thresholds.downtime import check_downtime, downtime_value
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
@@ -42,7 +40,6 @@ _SEVERITY = {
     ThresholdState.UNKNOWN: 3,
     ThresholdState.FAILED: 4,
 }
-_NO_WRITES = "not measured without writes or a --probe interval"
 _THROUGHPUT_NOT_BACK = "throughput was not seen to come back"
 _REQUEST_NOUNS: dict[Selection, str] = {
     RequestGroup.READS: "read",
@@ -136,7 +133,7 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     if family is MetricFamily.ELECTIONS:
         return check_elections(threshold, result.elections, result.missed_elections)
     if family is MetricFamily.WRITE_DOWNTIME:
-        return _check_downtime(threshold, result)
+        return check_downtime(threshold, result)
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
     value = threshold_value(threshold, requests, not_started=outcome.not_started, late_s=outcome.schedule_lag_s)
     return check_value(threshold, value, _missing_value_reason(threshold, requests))
@@ -185,44 +182,6 @@ def check_elections(threshold: Threshold, elections: Sequence[Election], missed:
     return as_lower_bound(threshold, checked, lower_bounds.ELECTIONS_MAY_BE_MISSING, highest)
 
 
-def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
-    """Check the run's write downtime, of which any time without writes can hide more."""
-    if not result.has_measured_downtime:
-        if not result.outcome.requests:
-            return check_value(threshold, None, "there was no request")
-        return replace(threshold_result(threshold, ThresholdState.INCONCLUSIVE, None, _NO_WRITES), lacks_writes=True)
-    outages = [outage for outage in result.outages if outage.latest_end > result.outcome.started]
-    checked = _check_outages(threshold, result, outages)
-    if checked.state not in (ThresholdState.PASSED, ThresholdState.FAILED) or not result.write_pauses_s:
-        return checked
-    possible_s = [*(outage.seconds for outage in outages), *result.unobserved_writes_s, *result.write_pauses_s]
-    why = f"nothing wrote for {seconds(max(result.write_pauses_s))} (see --probe)"
-    checked = as_lower_bound(threshold, checked, why, threshold_value(threshold, None, possible_s) or 0.0)
-    return replace(checked, lacks_writes=checked.state is ThresholdState.INCONCLUSIVE)
-
-
-def _check_outages(threshold: Threshold, result: ScenarioResult, outages: Sequence[Outage]) -> ThresholdOutcome:
-    """Check the measured downtime. An upper limit passes only if it holds at the top of each outage's interval."""
-    checked = check_value(threshold, threshold_value(threshold, None, [outage.seconds for outage in outages]))
-    longest_possible = [math.inf if outage.lasting else outage.seconds for outage in outages]
-    highest = threshold_value(threshold, None, [*longest_possible, *result.unobserved_writes_s]) or 0.0
-    why = lower_bounds.of_downtime(result) or lower_bounds.NOT_ALWAYS_OBSERVED
-    checked = as_lower_bound(threshold, checked, why, highest)
-    if (
-        checked.state is not ThresholdState.PASSED
-        or threshold.aggregation == "count"
-        or threshold.operator not in ("<", "<=")
-    ):
-        return checked
-    upper_bounds = [outage.seconds + outage.uncertainty_s for outage in outages]
-    upper_bounds += [gap.seconds + gap.margin for gap in map(unproven_downtime, result.elections) if gap.seconds]
-    highest_s = threshold_value(threshold, None, upper_bounds) or 0.0
-    if threshold.passes(highest_s):
-        return checked
-    why = f"too imprecise for this limit: it may be up to {highest_s:.2f} s"
-    return threshold_result(threshold, ThresholdState.UNKNOWN, checked.value, why)
-
-
 def _missing_value_reason(threshold: Threshold, requests: RequestStatistics) -> str:
     what = _REQUEST_NOUNS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
     if threshold.aggregation in ("rate", "rps", "count"):
@@ -244,7 +203,7 @@ def threshold_value(
         case MetricFamily.LATENCY | MetricFamily.FAILURES if requests is not None:
             return _request_value(threshold, requests)
         case MetricFamily.WRITE_DOWNTIME:
-            return aggregate(outages, threshold.aggregation, threshold.as_percentile) or 0.0
+            return downtime_value(threshold, outages)
         case MetricFamily.ELECTIONS:
             return election_value(threshold, elections)
         case MetricFamily.SCHEDULE:
@@ -270,19 +229,6 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
     if not ok:
         return None
     return requests.mean() if threshold.as_percentile is None else requests.percentile(threshold.as_percentile)
-
-
-def aggregate(values: Sequence[float], aggregation: str, percent: float | None) -> float | None:
-    """Return the count, total, mean (``percent`` is None) or percentile; the last two are None without values."""
-    if aggregation == "count":
-        return float(len(values))
-    if aggregation == "total":
-        return sum(values)
-    if not values:
-        return None
-    if percent is None:
-        return sum(values) / len(values)
-    return min(values) if percent == 0 else percentile(values, percent)
 
 
 def election_value(threshold: Threshold, elections: Sequence[Election]) -> float | None:

@@ -174,14 +174,17 @@ class Roles:
             self.leader.set(min(since or view.at, view.at), view.leader)
         if view.term is not None and self.term.latest_value != view.term:
             self._set_term(view.at, view.term)
-        if self._last_leader_and_term is not None and has_stepped_down(view, self._last_leader_and_term[0]):
-            self._has_leader_stepped_down = True
+        self._note_step_down(view)
         # A saved run begins long after its first leader was seen to serve.
         is_first = self._last_leader_and_term is None or self._were_all_down
         if view.leader is not None and (is_first or self._keeps_term_of_other_leader(view)):
             self._set_leader(view.at, view.leader, view.term)
         self._were_all_down |= view.is_away
         self.known_until = max(self.known_until or view.at, view.at)
+
+    def _note_step_down(self, view: ClusterView) -> None:
+        if self._last_leader_and_term is not None and has_stepped_down(view, self._last_leader_and_term[0]):
+            self._has_leader_stepped_down = True
 
     def _keeps_term_of_other_leader(self, view: ClusterView) -> bool:
         """Return whether the leader has its predecessor's term for good, as after a restart that was not observed."""

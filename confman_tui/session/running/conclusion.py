@@ -16,7 +16,6 @@ from confman_tui.checks.end_state import (
     end_state_finding,
     gray_failures,
     member_problems,
-    with_late_resumption,
 )
 from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
 from confman_tui.checks.node_errors import repeated_errors_finding
@@ -28,7 +27,6 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.unobserved import Blindness, own_stalls_among
-from confman_tui.core.silence import MIN_FINAL_OUTAGE_S
 from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
@@ -50,6 +48,7 @@ from confman_tui.session.running.locustfiles import finding_on_locustfile
 from confman_tui.session.running.progress_check.monitor import ProgressMonitor
 from confman_tui.session.running.read_back.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.sources import RunReadBack
+from confman_tui.session.running.resumption import wait_for_writes_to_resume, with_end_of_last_outage
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import read_counters_back, verify_run
 from confman_tui.session.saving.run_nodes import written_bytes_of
@@ -59,8 +58,6 @@ from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 
-_RESUMPTION_WAIT_S = 3.0
-"""Counted from the end of the load."""
 _TERM_WAIT_S = 2.0
 """How long to wait, after a time without polls, for the term that tells whether that time hid an election."""
 
@@ -106,11 +103,11 @@ async def verify_and_build_result(
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
     await _wait_for_evidence_of_restart(session)
-    await _wait_for_writes_to_resume(session, run, outcome.ended)
+    await wait_for_writes_to_resume(session, run, outcome.ended)
     await _conclude_observation(session)
     await run.record_downtime(session.stops.verification)
     of_cluster = filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
-    findings += (_with_end_of_outage(as_of_run_end(finding), run, outcome.ended) for finding in of_cluster)
+    findings += with_end_of_last_outage(map(as_of_run_end, of_cluster), run, outcome.ended)
     findings += filter(None, [_observation_finding(cluster, run, history)])
     history = replace(history, observer_gaps=own_stalls_among(run.timeline.unobserved(started, session.clock())))
     findings += filter(None, [_long_outage_finding(run, outcome.ended, cluster.monitor.facts.usual_election_s)])
@@ -171,21 +168,6 @@ async def _wait_for_evidence_of_restart(session: Session) -> None:
         await cluster.monitor.wait_for(
             lambda view: not restarts.is_undecided or not view.responding or session.stops.verification.is_set(),
             EVIDENCE_WAIT_S,
-        )
-
-
-async def _wait_for_writes_to_resume(session: Session, run: ScenarioRun, ended: float) -> None:
-    """If the run will fail for its downtime, give the probe a moment to see whether that ends."""
-    monitor = session.cluster.monitor
-    downtime = monitor.ongoing_downtime
-    if downtime is None or ended - downtime.start < MIN_FINAL_OUTAGE_S:
-        return
-    if run.faults.cycles or run.is_trial or session.settings.probe_s == 0:
-        return
-    with session.final_checks.bounded_step():
-        await monitor.wait_for(
-            lambda view: monitor.ongoing_downtime is None or session.stops.verification.is_set(),
-            ended + _RESUMPTION_WAIT_S - session.clock(),
         )
 
 
@@ -278,13 +260,6 @@ def _cluster_findings(
         end_state,
         absences_finding(others, end_state),
     ]
-
-
-def _with_end_of_outage(finding: Finding, run: ScenarioRun, ended: float) -> Finding:
-    last = next((outage for outage in run.outages if outage.outlasts(ended)), None)
-    if last is None or last.lasting:
-        return finding
-    return with_late_resumption(finding, max(0.0, last.end - ended))
 
 
 def _observation_finding(cluster: ClusterConnection, run: ScenarioRun, history: RunHistory) -> Finding | None:
