@@ -226,16 +226,21 @@ def _notes(election: Election, explanation: str, name_of: NodeNames) -> Iterator
         yield "Users were stalled meanwhile, but their longest stall did not begin with this election."
     elif election.stuck_writes:
         yield _sentence(stalled_writes_text(election, name_of))
-    if election.recover90_s is not None and election.recover90_s > (election.first_write_s or 0.0) + _USUAL_RAMP_S:
-        missed = round(election.writes_missed or 0.0)
-        cost = f"; about {counted(missed, 'write')} missed" if missed else ""
-        yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}{cost}."
-    elif (not_back_s := election.recover90_at_least_s or 0.0) > (election.first_write_s or 0.0) + _USUAL_RAMP_S:
-        yield f"Throughput was not back at 90 % after {seconds(not_back_s)}."
+    yield from _notes_on_throughput(election)
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:
         yield f"Left out: {counted(left_out, 'event')} from the middle of this election."
+
+
+def _notes_on_throughput(election: Election) -> Iterator[str]:
+    usual_s = (election.first_write_s or 0.0) + _USUAL_RAMP_S
+    if election.recover90_s is not None and election.recover90_s > usual_s:
+        missed = round(election.writes_missed or 0.0)
+        cost = f"; about {counted(missed, 'write')} missed" if missed else ""
+        yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}{cost}."
+    elif election.recover90_at_least_s is not None and election.recover90_at_least_s > usual_s:
+        yield f"Throughput was not back at 90 % after {seconds(election.recover90_at_least_s)}."
 
 
 def _sentence(text: str) -> str:
