@@ -36,7 +36,9 @@ def test_a_terminal_gets_the_text_of_a_pipe_in_colour(words, painted, tmp_path, 
     assert "\x1b" not in piped
     assert painted in coloured
     assert ESCAPE.sub("", coloured) == printed()
-    assert printed().removeprefix("✗ ").replace(" · ", "; ", 1) == piped, "only a terminal has the verdict's glyph"
+    first_line, rest = printed().split("\n", 1)
+    first_line = first_line.removeprefix("✗ ").replace(" · ", "; ", 1)
+    assert f"{first_line}\n{rest}" == piped, "only a terminal has the verdict's glyph"
 
 
 def test_status_says_in_plain_words_and_in_red_what_failed():

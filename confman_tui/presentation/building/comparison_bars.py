@@ -33,7 +33,7 @@ _METRICS_IN_ROW = ("rps", "p50_us")
 _HANDICAP_TEXTS = {
     Handicap.NEW_NODES: "cold nodes",
     Handicap.BUSY_MACHINE: "a busy machine",
-    Handicap.READ_ROLE: "a follower in place of the leader",
+    Handicap.READ_ROLE: "reads from another role",
     Handicap.MORE_KEYS: "more keys",
 }
 

@@ -45,6 +45,7 @@ _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.LOAD: "load or measurement",
     DifferenceKind.MINOR: "minor",
 }
+_NOTES_TITLE = "Notes"
 _GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
 
 
@@ -65,12 +66,20 @@ def comparison_page(
             sections.append(Section(table, place="wide"))
         sections.append(_scenario_section(comparison, is_alone=len(comparisons) == 1, with_graphs=with_graphs))
     notes = comparison_notes.full_notes(comparisons)
-    sections.append(Section(Table("Notes", (), (), notes), place="wide"))
+    sections.append(Section(Table(_NOTES_TITLE, (), (), notes), place="wide"))
     sections.append(Section(_runs_table(comparisons), place="wide"))
     legend = [*words.legend_lines(comparisons), comparison_notes.pointer_to_ab(comparisons)]
     sections.append(Section(Table("", (), (), legend), place="wide"))
     head = _answer_headline(comparisons, problems)
     return ResultPage(_comparison_title(comparisons), head, warnings=warnings, sections=tuple(sections))
+
+
+def details_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
+    """Build the `comparison_page` for a reader who comes from the bars: without them, and with the notes first."""
+    page = comparison_page(comparisons, problems, with_graphs=False)
+    sections = [section for section in page.sections if section.bars is None]
+    sections.sort(key=lambda section: section.table.title != _NOTES_TITLE)
+    return replace(page, sections=tuple(sections))
 
 
 def overview_page(

@@ -17,7 +17,7 @@ from textual.widgets import Static
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
-from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.comparisons import details_page
 from confman_tui.presentation.commands.compared_suites import (
     ComparedSuites,
     NoComparableRunError,
@@ -135,7 +135,7 @@ class SavedRunTasks:
         report = partial(self.report, compared.runs, compared)
 
         def details() -> SuiteDialog:
-            page = comparison_page(compared.comparisons, compared.problems, with_graphs=False)
+            page = details_page(compared.comparisons, compared.problems)
             return SuiteDialog("all metrics and notes", page, self.renderer, report)
 
         return ComparisonOverviewDialog(compared.comparisons, compared.problems, self.renderer, details, report)
