@@ -22,7 +22,7 @@ from confman_tui.results import lower_bounds
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.bounds import aggregate, as_lower_bound, check_value
-from confman_tui.results.thresholds.downtime import check_downtime, downtime_value
+from confman_tui.results.thresholds.downtime_limits import check_downtime, downtime_value
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
