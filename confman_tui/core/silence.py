@@ -79,6 +79,8 @@ LATE_FIRST_WRITE_S = 1.0
 """Replaces `LATE_WRITE_S` while the cluster's write latency is not known yet."""
 MIN_DOWNTIME_S = 0.3
 """The lower limit of `cluster.downtime.usual_writes.longest_normal_gap_s`; a shorter gap is a slow write."""
+LATE_ACK_S = 0.5
+"""Writes that resume this soon after the load's end did so with its last requests."""
 STALL_THRESHOLD_S = 1.0
 """Counted from a request's start or, for the writes that an election held up, from when the others resumed."""
 MIN_FINAL_OUTAGE_S = 2.0

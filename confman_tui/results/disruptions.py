@@ -10,13 +10,12 @@ import msgspec
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.core.silence import LATE_ACK_S
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.settings.faults.kinds import FaultKind
 
 OWN_STALL_CAUSE = "not caused by the cluster: this program was stalled"
 """The `Outage.cause` if this program stood still for most of the outage."""
-LATE_ACK_S = 0.5
-"""Writes that resume this soon after the load's end did so with its last requests."""
 
 
 class CommandRun(msgspec.Struct, frozen=True):

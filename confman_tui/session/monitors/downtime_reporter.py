@@ -12,7 +12,7 @@ from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.clock import Clock
 from confman_tui.core.periods import covered_s
-from confman_tui.results.disruptions import LATE_ACK_S
+from confman_tui.core.silence import LATE_ACK_S
 from confman_tui.results.timeline.observed_events import WindowClosed, WindowRevised, WritesAcknowledged
 from confman_tui.results.timeline.roles import MAX_RECORDS
 
