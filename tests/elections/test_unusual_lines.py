@@ -1,5 +1,6 @@
 """From the nodes' log files to the lines of a diagnosis. ``A`` is deposed at 0.5 s."""
 
+import errno
 from dataclasses import replace
 
 import pytest
@@ -138,7 +139,7 @@ def test_only_the_dashboard_has_the_text_of_lines_that_may_not_be_saved(cluster)
         (r'[ERROR] storage.raft: failed to commit logs: error="unable to store, err: \"input/output error\""', [""]),
         (r'{"@level":"error","@message":"x","error":"y: \"err: \\\"no space left on device\\\"\""}', ["disk_full"]),
         ("[ERROR] wal: sync failed: err=input/output error", [""]),
-        ("ERROR append failed: OSError(5, 'Input/output error')", [""]),
+        (f"ERROR append failed: {OSError(errno.EIO, 'Input/output error')!r}", [""]),
         (r'[ERROR] http: Request error: error="rpc error: err: \"input/output error\""', []),
         ("OSError: [Errno 30] Read-only file system: 'log'", [""]),
         ('[ERROR] http: Request error: error="rpc error making call: write /d: no space left on device"', []),

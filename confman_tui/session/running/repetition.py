@@ -79,7 +79,7 @@ def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
 
 def _with_key_faults(settings: Settings, run: ScenarioRun, cycles: list[FaultCycle], nodes: int) -> Settings | None:
     """Add the faults from keys to ``--faults``. Return None if there are none, or the command would not take them."""
-    if settings.command != BENCH or run.outcome is None or run.plan.duration_s is None:
+    if not settings.takes("faults") or run.outcome is None or run.plan.duration_s is None:
         return None
     if waits_for_events(run.faults.schedule):  # times can't be placed among events
         return None

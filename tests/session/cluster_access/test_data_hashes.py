@@ -27,9 +27,14 @@ class ThreeMembers:
         self.requests = 0
         self.data_client = self
         self.tracker = HealthTracker(HealthLimits())
-        self.monitor = SimpleNamespace(view=view_of("Lff"), health=SimpleNamespace(tracker=self.tracker))
+        self.found_right = []
+        health = SimpleNamespace(tracker=self.tracker, record_data_check=self.record_data_check)
+        self.monitor = SimpleNamespace(view=view_of("Lff"), health=health)
         for place, size in enumerate((MB, db_bytes, MB)):
             self.tracker.record_poll(poll_of(place, Vitals(db_bytes=size)))
+
+    def record_data_check(self, view, *, right, differing):
+        self.found_right += right
 
     async def invoke(self, url, request, max_bytes):
         self.requests += 1
@@ -82,3 +87,4 @@ async def test_a_difference_stays_until_that_member_is_compared_again(compacted,
     members.compacted = compacted
     await compare_and_describe(members)
     assert bool(members.tracker.assess(members.monitor.view).contradictions) is still_differs
+    assert (URLS[2] in members.found_right) is not still_differs
