@@ -41,6 +41,8 @@ class NodeDown(NodeCondition, frozen=True):
 class NodeNotServing(NodeCondition, frozen=True):
     kind = "node_not_serving"
     why: str
+    is_only_stalled: bool = False
+    """Whether it does not apply the log, while no read through it was seen to fail."""
 
 
 class NodeOutOfService(NodeCondition, frozen=True):
@@ -92,7 +94,9 @@ def _problem_of(member: MemberHealth, name: str) -> Statement:
     nodes = (member.endpoint,) if member.endpoint else ()
     if _is_down(member):
         return NodeDown(nodes=nodes, subject=name, timed_out=member.timed_out, returns_errors=member.returns_errors)
-    return NodeNotServing(nodes=nodes, subject=name, why=member.error or member.problem_text)
+    is_only_stalled = member.evidence.progresses is False and member.evidence.serves is not False and not member.error
+    why = member.error or member.problem_text
+    return NodeNotServing(nodes=nodes, subject=name, why=why, is_only_stalled=is_only_stalled)
 
 
 def member_problems(

@@ -78,6 +78,9 @@ class NodeNotServingWording(Wording[NodeNotServing]):
     advice = Advice.to_look_at_nodes("node not serving")
 
     def sentence(self, found: NodeNotServing, names: NodeNames) -> str:
+        if found.is_only_stalled:
+            state = f"responded, but was {found.why} {AT_RUN_END}" if found.at_run_end else f"is {found.why}"
+            return f"{nodes_text(found, names)} {state}"
         what = f"responded, but served nothing {AT_RUN_END}" if found.at_run_end else "responds, but serves nothing"
         return f"{nodes_text(found, names)} {what} ({found.why})"
 

@@ -49,6 +49,17 @@ def test_a_member_that_serves_nothing_is_named():
     assert problems(Role.NOT_READY, 80.0, disturbed=True) == ["node not serving"]
 
 
+@pytest.mark.parametrize(
+    ("serves", "text"),
+    [(None, "is not applying the log"), (False, "responds, but serves nothing (not serving and not applying the log)")],
+)
+def test_a_stalled_member_is_said_to_serve_nothing_only_if_its_reads_fail(serves, text):
+    evidence = MemberEvidence(responds=True, serves=serves, progresses=False)
+    health = ClusterHealth(100.0, (MemberHealth("n3", URLS[2], Role.FOLLOWER, True, evidence=evidence),))
+    (said,) = member_problems(health, view_of("Lff", 80.0), 90.0)
+    assert statement_text(said).endswith(text)
+
+
 def test_brief_failures_and_effects_of_injected_faults_are_not_reported():
     assert problems(Role.FOLLOWER, 80.0) == problems(Role.NOT_READY, 99.5) == []
     assert problems(Role.NOT_READY, 95.0, disturbed=True) == problems(Role.NOT_READY, 95.0, faulted=[URLS[2]]) == []

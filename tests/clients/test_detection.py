@@ -6,6 +6,7 @@ import ssl
 import pytest
 
 from confman_tui.clients.discovery.detection import find_system
+from confman_tui.clients.discovery.diagnosis import diagnose
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import CONFMAN, SYSTEMS
@@ -37,6 +38,11 @@ async def test_a_node_that_requires_a_login_is_still_detected():
         found = await find_system((node.url,), TLS, (ETCD,))
     assert found is not None
     assert found.version == ""
+
+
+async def test_a_bare_500_is_no_sign_of_another_system():
+    async with answering(http(500, "")) as node:
+        assert await diagnose(node.url, TLS, CONFMAN) is None
 
 
 async def test_silent_nodes_detect_no_system():

@@ -1,9 +1,11 @@
 """What the dashboard says of a node that keeps logging an error, and of one whose data differs."""
 
+from dataclasses import replace
+
 import pytest
 
 from confman_tui.cluster.health.findings.of_members import DataDiffers, ErrorRepeats
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
+from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
 from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.core.node_log import LogLevel
 from confman_tui.session.events import HealthChanged, UnsavedLinesRead
@@ -26,3 +28,13 @@ async def test_the_card_and_the_header_say_so_and_only_the_view_has_the_unsaved_
         assert "page 20" not in screen.text()
         await screen.press("tab", "enter")
         assert "logged the same ERROR line 34 times in 10 s: page 20 is missing" in screen.text()
+
+
+async def test_a_small_terminal_shows_which_node_has_a_problem(tmp_path):
+    n0, n1, n2 = (MemberHealth(f"n{place}", url, Role.FOLLOWER, True) for place, url in enumerate(URLS[:3]))
+    n2 = replace(n2, evidence=MemberEvidence(responds=True, catching_up=True))
+    async with open_screen(tmp_path, (80, 24)) as screen:
+        health = ClusterHealth(screen.clock.now, (n0, n1, n2), (DataDiffers(members=("n1",)),))
+        await screen.emit(HealthChanged(health, news=True))
+        chips = screen.lines()[2]
+        assert chips.index("data differs") < chips.index("catching up")

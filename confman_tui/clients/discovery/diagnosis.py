@@ -104,6 +104,8 @@ async def _diagnose_http(
     responses = {}
     for system in SYSTEMS.values():
         response = responses[system] = await _send(node, context, system.status_request)
+        if response.status == 500 and system is not expected:
+            continue  # any server may respond so
         if _is_status_response_of(system, response):
             if expected is None or expected is system:
                 return None

@@ -11,6 +11,7 @@ from dataclasses import replace
 from itertools import pairwise
 from math import inf
 
+from confman_tui.cluster.downtime.error_responses import ErrorResponses
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.parts import (
     NEW_LEADER_GRACE_S,
@@ -55,6 +56,7 @@ class DowntimeExplainer:
         self._unable_at: dict[str, float] = {}
         self._slow_ends: deque[float] = deque(maxlen=_MAX_LEADER_CHANGES)
         self.divider = DowntimeDivider()
+        self._error_responses = ErrorResponses()
         self._divided_at = -inf
         self._ongoing_parts: tuple[DowntimePart, ...] = ()
 
@@ -79,6 +81,7 @@ class DowntimeExplainer:
 
     def record_view(self, view: ClusterView) -> None:
         self.divider.record_view(view)
+        self._error_responses.record_view(view)
         if not self._leaders or self._leaders[-1][1] != view.leader:
             self._leaders.append((view.at, view.leader))
         why = why_no_leader_is_seen(view)
@@ -101,7 +104,8 @@ class DowntimeExplainer:
             if window.end is not None:
                 self._slow_ends.append(window.end)
         window = replace(window, reason=reason)
-        return replace(window, parts=self._parts_of(window, now))
+        window = replace(window, parts=self._parts_of(window, now))
+        return self._error_responses.marked(window, now)
 
     def _parts_of(self, window: WriteWindow, now: float) -> tuple[DowntimePart, ...]:
         is_ongoing = window.end is None and window.end_bounds is None

@@ -26,6 +26,10 @@ _LEADERLESS_TEXTS = {
     DowntimeKind.UNREACHABLE: Blindness.UNREACHABLE.text,
     DowntimeKind.LEADER_UNREACHABLE: "the leader did not respond",
 }
+_ERROR_RESPONSE_TEXTS = {
+    DowntimeKind.UNREACHABLE: "the cluster responded only with errors",
+    DowntimeKind.LEADER_UNREACHABLE: "the leader responded with errors",
+}
 
 _TIMEOUT_FACTOR_TO_TRY = 5
 
@@ -41,6 +45,8 @@ class DowntimeReason:
     """The request timeout, if writes were slower than that."""
     continues: bool = False
     """Whether only a few slow acknowledgements separate this downtime from the one before: both are one event."""
+    had_errors: bool = False
+    """Of the two unreachable kinds: whether the polls mostly got error responses, instead of none."""
 
     @property
     def had_leader(self) -> bool:
@@ -49,6 +55,8 @@ class DowntimeReason:
 
     @property
     def text(self) -> str:
+        if self.had_errors and self.kind in _ERROR_RESPONSE_TEXTS:
+            return _ERROR_RESPONSE_TEXTS[self.kind]
         if not self.had_leader:
             return _LEADERLESS_TEXTS[self.kind]
         slow = f"slower than the timeout of {self.timeout_s:g} s" if self.timeout_s else "slow"
@@ -69,10 +77,14 @@ class DowntimePart:
     seconds: float
     timeout_s: float | None = None
     """The request timeout, if writes were slower than that."""
+    had_errors: bool = False
+    """See `DowntimeReason.had_errors`."""
 
     @property
     def reason(self) -> DowntimeReason | None:
-        return None if self.kind is None else DowntimeReason(self.kind, timeout_s=self.timeout_s)
+        if self.kind is None:
+            return None
+        return DowntimeReason(self.kind, timeout_s=self.timeout_s, had_errors=self.had_errors)
 
     @property
     def had_leader(self) -> bool:

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 
+from confman_tui.cluster.downtime.error_responses import reason_shown_by
 from confman_tui.cluster.downtime.part_lists import latest_parts
-from confman_tui.cluster.downtime.parts import why_no_leader_is_seen
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.downtime.write_window import DowntimeReason
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
@@ -181,7 +181,7 @@ class FaultTracker:
     def _downtime_reason(self, view: ClusterView) -> DowntimeReason | None:
         if (downtime := self._monitor.ongoing_downtime) is not None and downtime.reason is not None:
             return downtime.reason
-        return None if (kind := why_no_leader_is_seen(view)) is None else DowntimeReason(kind)
+        return reason_shown_by(view)
 
     def extend_time_limits(self, unpolled_s: float) -> None:
         """Leave a time without polls out of what the nodes are given to elect a leader and to recover."""

@@ -115,8 +115,8 @@ def card_load_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Pa
     return [] if view.state in FAILED_STATES else load_parts(frame, view.node, theme)
 
 
-def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
-    """Return alarms, replication lag and database size, where reported. In a narrow card, problems are dropped last."""
+def problem_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
+    """Return what is wrong with a node besides its state, the worst first."""
     health = frame.state.health
     if health is None or (member := health.member(node)) is None:
         return []
@@ -135,6 +135,16 @@ def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
         parts.append(Part("catching up", theme.warn))
     if _repeats_error(frame, node):
         parts.append(_repeated_error_part(theme))
+    return parts
+
+
+def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
+    """Return alarms, replication lag and database size, where reported. In a narrow card, problems are dropped last."""
+    health = frame.state.health
+    if health is None or (member := health.member(node)) is None:
+        return []
+    problems = {finding.kind for finding in health.findings if finding.member == member.name}
+    parts = problem_parts(frame, node, theme)
     readings = {
         Problem.LAG: "" if member.lag_entries is None else f"lag {member.lag_entries:,}",
         Problem.QUOTA: "" if member.db_bytes is None else f"db {format_size(member.db_bytes)}",

@@ -36,6 +36,7 @@ from confman_tui.tui.widgets.card_parts import (
     last_fault_part,
     metrics_line,
     ping_text,
+    problem_parts,
     state_text,
     status_parts,
     steady_size_text,
@@ -148,7 +149,10 @@ class NodeCard(Lines):
         name = _glyph_and_name(view, frame)
         gives_way = is_usual or cell_len(f"{name} {word}") > width
         word_rank = PartRank.SECONDARY if gives_way else PartRank.ESSENTIAL
-        parts = [Part(name, f"bold {color}"), Part(word, color, rank=word_rank), *card_load_parts(frame, view, theme)]
+        parts = [Part(name, f"bold {color}"), Part(word, color, rank=word_rank)]
+        if is_usual:
+            parts += problem_parts(frame, self.node, theme)[:1]
+        parts += card_load_parts(frame, view, theme)
         if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
             parts.append(Part(steady_size_text(usage.memory_bytes), theme.dim, rank=PartRank.SUPPORTING))
         return fit_line(width, parts, gap=" ")

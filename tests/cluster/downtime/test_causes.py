@@ -64,6 +64,8 @@ def reason_of(*arguments, **keywords):
         ((), [(10.4, None), (13.0, "b")], "no leader"),
         (ERRORS, [(10.1, NodeState.REFUSED), (20.9, "a")], UNREACHABLE),
         (TIMED_OUT, [(10.4, NodeState.SILENT)], UNREACHABLE),
+        (ERRORS, [(10.1, NodeState.SERVER_ERROR), (20.9, "a")], "the cluster responded only with errors"),
+        (ERRORS, [(10.1, NodeState.SERVER_ERROR), (11.0, NodeState.REFUSED), (20.9, "a")], UNREACHABLE),
         (ERRORS, [(10.1, NodeState.REFUSED), (18.0, "a")], UNREACHABLE),
         (ERRORS, [(10.1, NodeState.REFUSED), (20.0, None), (20.9, "b")], UNREACHABLE),
         (ERRORS, [(10.1, NodeState.REFUSED), (12.0, None), (20.9, "b")], "no leader"),
@@ -91,6 +93,19 @@ def test_a_new_leader_may_acknowledge_a_write_before_a_poll_shows_it(before, aft
     for delay_s, leader in after:
         made.record_view(view(END + delay_s, leader))
     assert made.explain(WriteWindow(START, END, 0.1), END + 1.0).reason.text == text
+
+
+@pytest.mark.parametrize(
+    ("failing", "text"), [("a", "the leader responded with errors"), ("b", "the leader did not respond")]
+)
+def test_only_the_leaders_own_error_responses_explain_its_absence(failing, text):
+    made = DowntimeExplainer()
+    made.record_view(view(0.0, "a"))
+    nodes = [NodeView(node, NodeState.SERVER_ERROR if node == failing else NodeState.SILENT) for node in "ab"]
+    follower = NodeView("c", NodeState.FOLLOWER_OF_DEAD, names_leader="a")
+    made.record_view(ClusterView(START, (*nodes, follower), None))
+    window = made.explain(WriteWindow(START, END, 0.1), END)
+    assert [window.reason.text, *(part.text for part in window.parts)] == [text, text]
 
 
 def test_writes_that_hang_on_a_silent_follower_are_not_called_slow():

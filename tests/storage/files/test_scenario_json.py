@@ -102,7 +102,7 @@ _KEYS = {
         "node at fault by away_s answers_s follows_s caught_up_s uncertainty_s dip_s dip_share writes_missed "
         "unobserved_s writes_failed election_s new_leader over"
     ),
-    "availability": "node unserved_s times basis reads_failed",
+    "availability": "node unserved_s times basis reads_failed returned_errors",
     "faults": "kind node peer offset_s by amount step planned_s not_done command "
     "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
