@@ -122,14 +122,16 @@ class UserRequestSender:
     def better_node(self, user_number: int, targets: Targets, waited_s: float) -> str | None:
         """Return another node for the request that has been connecting for ``waited_s``, or None to wait on."""
         context = self._context
-        if context.balancer is not None:
-            if waited_s < CONNECT_PATIENCE_S or self.redirect is not None or context.stopping:
+        if self.redirect is not None:
+            # It leads to the leader, which a node may know sooner than the polls. Under ``locust``, nothing is polled.
+            is_known_to_fail = self.node in targets.nodes and self.node not in targets.ready
+            node = targets.leader if is_known_to_fail else None
+        elif context.balancer is not None:
+            if waited_s < CONNECT_PATIENCE_S or context.stopping:
                 return None
             started = context.in_flight[user_number]
             context.balancer.on_failure(self.node, Cause.TIMEOUT, started, self.ping)
             node = context.balancer.choose_instead(targets, user_number, self.node, now() - started)
-        elif self.redirect is not None:  # to the leader, which a node may know sooner than the polls
-            node = self.node if self.node in targets.ready else targets.leader
         else:
             route = context.write_route if isinstance(self.prepared, Mutation) else context.read_route
             node = route(targets, user_number)

@@ -146,6 +146,14 @@ class ConfmanUser(FastHttpUser):
         think_s = low if low == high else random.uniform(low, high)
         return think_s if self.failure is None else max(0.0, think_s - self._back_off_s)
 
+    def start(self, group: Any) -> Any:
+        """Start this user, whose pending connections then follow the polls."""
+        greenlet = super().start(group)
+        better_nodes = self.shared.pending_connections.better_nodes
+        better_nodes[greenlet] = partial(self._sender.better_node, self.number)
+        greenlet.rawlink(better_nodes.pop)
+        return greenlet
+
     def stop(self, force: bool = False) -> bool:
         """Stop this user, after its current request unless ``force`` is set. Locust would kill the user a moment later,
         when a user without think time may have begun another request, which would be sent but not counted."""
@@ -160,7 +168,6 @@ class ConfmanUser(FastHttpUser):
         """Close the connections: Locust leaves them to the garbage collector."""
         self.shared.stalls.on_user_stopped(self.number, now())
         self.shared.node_getters.pop(self.number, None)
-        self.shared.pending_connections.better_nodes.pop(gevent.getcurrent(), None)
         self.shared.user_numbers.release(self.number)
         self._sender.close()
         self.client.client.close()
@@ -168,9 +175,6 @@ class ConfmanUser(FastHttpUser):
     def _send_until_stopped(self) -> None:
         """Do what Locust's task loop does for a single task, at a fraction of its cost."""
         numbers = self.shared.user_numbers
-        self.shared.pending_connections.better_nodes[gevent.getcurrent()] = partial(
-            self._sender.better_node, self.number
-        )
         self.shared.users_exist.set()
         if self.shared.schedule is None:  # in an open loop, the users wait for their first request instead
             self.shared.load_begun.wait()

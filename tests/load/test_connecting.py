@@ -10,6 +10,8 @@ import gevent.socket
 import pytest
 
 from confman_tui.clients.tls import TlsOptions
+from confman_tui.load.context import context_from_variables
+from confman_tui.load.request_sender import Redirect, UserRequestSender
 from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.transport import node_socket
 from confman_tui.load.transport.failures import failure_from_error
@@ -126,12 +128,15 @@ def test_a_request_that_is_still_connecting_goes_to_the_new_leader(engine, serve
 
 
 @pytest.mark.linux
-def test_a_redirected_request_that_is_still_connecting_goes_to_the_new_leader(engine, server):
+@pytest.mark.parametrize("routing", Routing)
+def test_a_redirected_request_that_is_still_connecting_goes_to_the_new_leader(engine, server, routing):
     with dropping_listener() as listener:
         silent = url_of(listener)
         with HostileServer(lambda _: [http(307, b"", f"Location: {silent}/")]) as follower:
-            engine.set_targets(follower.url, (follower.url, silent, server.url))
-            outcome, book = run_with_new_leader(engine, plan(users=1), server.url, lambda: follower.asked)
+            nodes = (follower.url, server.url, silent)
+            engine.set_targets(follower.url, nodes, nodes)
+            the_plan = replace(plan(users=1, wait_s=(DEADLINE_S, DEADLINE_S)), routing=routing)
+            outcome, book = run_with_new_leader(engine, the_plan, server.url, lambda: follower.asked)
     assert outcome.failures == 0
     assert (book.operations[0].node, len(follower.asked)) == (server.url, 1)
 
@@ -162,3 +167,12 @@ def test_a_user_that_ignores_the_polls_waits_for_its_own_node(engine, server):
         pinned = replace(plan(users=1, seconds=0.1, target=Target.ANY), routing=Routing.PINNED)
         outcome = run(engine, replace(pinned, request_timeout_s=0.2, tls=TlsOptions(insecure=True)))
     assert outcome.failures_by_cause == {Cause.TIMEOUT: outcome.requests}
+
+
+def test_a_redirect_is_not_given_up_where_nothing_is_polled():
+    variables = {"BENCH_API_KEY": "key", "BENCH_NAMESPACES": "bench"}
+    shared = context_from_variables(variables, "http://127.0.0.1:6100", reads=False, writes=True)
+    sender = UserRequestSender(shared, OPTIONS)
+    sender.node = "http://127.0.0.2:6100"
+    sender.redirect = Redirect(sender.node, took_us=1, start_time=0.0, url="http://127.0.0.1:6100")
+    assert sender.better_node(0, shared.board.current, waited_s=5.0) is None

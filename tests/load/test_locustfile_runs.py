@@ -1,11 +1,14 @@
 """A locustfile in one real worker: where its requests go, what is counted, and how its run ends."""
 
+import socket
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import pytest
 
 from confman_tui.clients.tls import TlsOptions
+from confman_tui.core.secret import Secret
 from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.settings.scenarios import ReadRouting
@@ -122,6 +125,31 @@ def test_users_follow_the_leader_from_a_node_that_is_down(nodes, tmp_path):
     by_node = {row.node: row for row in outcome.by_node}
     assert by_node[down].requests == outcome.failures_by_cause[Cause.REFUSED] == outcome.failures > 0
     assert by_node[nodes[0]].ok > 0
+
+
+def test_a_builtin_user_that_is_still_connecting_goes_to_the_new_leader(nodes):
+    source = f"""
+    from confman_tui.load import users
+    class Writer(users.WriteUser):
+        network_timeout = {2 * DEADLINE_S}
+        def is_answered_by(self, body):
+            open("served", "w").close()
+            return True
+    """
+    plan = locustfile_plan(source, api_key=Secret(ADMIN))
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        listener.settimeout(DEADLINE_S)
+        without_handshake = f"https://127.0.0.1:{listener.getsockname()[1]}"
+        with engine_for([without_handshake, *nodes]) as engine:
+            engine.load_locustfile(plan, "").result(DEADLINE_S)
+            running = engine.run(plan, on_sample=lambda _: None)
+            with listener.accept()[0]:
+                engine.set_targets(nodes[0], tuple(nodes))
+                wait_for(Path("served").exists)
+                engine.stop_run()
+                outcome = running.result(DEADLINE_S)
+    assert outcome.per_node.keys() == {nodes[0]}
+    assert Cause.TIMEOUT not in outcome.failures_by_cause
 
 
 def test_a_request_has_only_the_latency_and_node_that_it_reports(nodes):

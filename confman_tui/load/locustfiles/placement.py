@@ -13,6 +13,7 @@ from locust.runners import STATE_SPAWNING
 from locust.user.users import PytestUser
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions, make_context
+from confman_tui.load.context import context_of
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles.hosts import on_node, other_services, without_credentials
 from confman_tui.load.locustfiles.meter import Meter
@@ -80,11 +81,19 @@ class UserPlacement:
         """Point each user at its current node, unless the locustfile has changed the address."""
         self._targets = targets
         self._meter.set_nodes(targets)
+        self._route_builtin_users()
         for greenlet, (number, user, old) in self._placed.items():
             if user.host == old and (new := self._host_of(type(user), number)) != old:
                 user.host, self._placed[greenlet] = new, (number, user, new)
                 for session in _sessions_of(user):
                     _move_session(session, old, new)
+
+    def _route_builtin_users(self) -> None:
+        """Let the classes of `confman_tui.load.users` follow the leader, unless their host is more than a node's
+        address. They don't read ``host`` again, and their context is made by an ``init`` listener."""
+        shared = context_of(self._environment)
+        if shared is not None and any(node in self._targets.nodes for node in shared.board.current.nodes):
+            shared.board.replace(self._targets)
 
     def _host_of(self, user_class: Any, number: int) -> str:
         original = self._common_host() or self._original_hosts.get(user_class)
@@ -97,6 +106,7 @@ class UserPlacement:
         """Do what `Runner.spawn_users` does, but set each user's host before its ``__init__`` reads it."""
         runner, users = self._environment.runner, []
         runner.update_state(STATE_SPAWNING)
+        self._route_builtin_users()
         for name in (name for name, wanted in user_classes_spawn_count.items() for _ in range(wanted)):
             users.append(self._start_user(runner.user_classes_by_name[name], next(self._numbers)))
         if wait:
