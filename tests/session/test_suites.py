@@ -313,6 +313,17 @@ async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, caps
     assert re.search(rf"(?s)old: first.*new: second.*the last suite, {latest_suite(store).id}, can't be", text)
 
 
+async def test_compare_alone_marks_a_row_that_a_suite_lacks_and_exits_by_the_verdict(store, capsys):
+    async with SimulatedCluster() as cluster:
+        for flags in ("--scenario read-1u --label first", "--scenario read-10u --label second"):
+            await run_command(f"--duration 1 --scenario write-1u {flags}", cluster)
+            cluster.begin_anew(None)
+    code, text = command(capsys, "compare --fail-on worse")
+    assert code == 0
+    assert re.search(r"(?m)^read-10u .*only on the new side", text)
+    assert command(capsys, "compare first..second")[0] == 2
+
+
 async def test_each_suite_is_listed_with_its_own_commit_and_its_speed(store, capsys):
     def check_out(commit):
         Path(".git").mkdir(exist_ok=True)

@@ -60,7 +60,9 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         if not settings.verbose:
             page = replace(page.brief(""), footer=("all metrics and notes: --verbose",))
         text = render_text([page], terminal_of(sys.stdout))
-    reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
+    # rows that are missing from suites that we chose ourselves are no mistake of the user's
+    code_of_problems = EXIT_USAGE if settings.words else EXIT_OK
+    reasons = [ExitReason(code_of_problems, problem) for problem in problems]
     if settings.fail_on == "worse":
         reasons += regression_reasons(comparisons)
     for reason in reasons:
