@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from statistics import fmean
 from typing import Literal
@@ -10,11 +10,13 @@ from typing import Literal
 import msgspec
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES
-from confman_tui.results.comparison.disturbances import ClusterIncident, incidents_in
+from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.results.comparison.disturbances import ClusterIncident, election_periods, fault_periods, incidents_in
 from confman_tui.results.model import ReadRole, ScenarioResult
 from confman_tui.results.node_timings import NodeTimings, node_timings_of
 from confman_tui.results.pacing import pacer_of
+from confman_tui.results.seconds_bucket import SecondsBucket
 
 LARGE_FACTOR = 2.5
 """Single runs of an unchanged cluster differ by less, in throughput and p50."""
@@ -54,7 +56,7 @@ _FLAW_BY_BOTTLENECK = {
     Bottleneck.NOT_RECORDED: Flaw.MACHINE_LIMIT,
 }
 MACHINE_FLAWS = frozenset(_FLAW_BY_BOTTLENECK.values())
-_FLAWS_THAT_EXPLAIN_FAILURES = frozenset((Flaw.INVALID, Flaw.FAULT, Flaw.SILENT_NODE, *ClusterIncident))
+_INCIDENTS_WITHOUT_PERIOD = frozenset((ClusterIncident.UNOBSERVED, ClusterIncident.MEMBERSHIP))
 
 
 class RunConditions(msgspec.Struct, frozen=True):
@@ -71,12 +73,13 @@ class RunConditions(msgspec.Struct, frozen=True):
     """None for a mix, in which the nodes get different kinds of requests."""
     requests: int = 0
     counted_failures: int = 0
-    """The failed requests that are the cluster's; 0 if the run had a fault, an election or the like."""
+    """The failed requests that are the cluster's, and are known to be outside any fault or election."""
     is_broken: bool = False
     """Whether it ran to its end without any success, which neither a fault nor the client explains."""
 
 
-def conditions_of(result: ScenarioResult) -> RunConditions:
+def conditions_of(result: ScenarioResult, seconds: Sequence[SecondsBucket] = ()) -> RunConditions:
+    """Without the run's measured ``seconds``, a fault or an election excuses all its failures."""
     machine = result.machine
     flaw = _flaw_of(result)
     return RunConditions(
@@ -89,14 +92,40 @@ def conditions_of(result: ScenarioResult) -> RunConditions:
         node_timings=node_timings_of(result),
         slowest_node_p50_us=_slowest_node_p50_us(result),
         requests=result.outcome.requests,
-        counted_failures=0 if flaw in _FLAWS_THAT_EXPLAIN_FAILURES else _failures_of_cluster(result),
+        counted_failures=_counted_failures(result, flaw, seconds),
         is_broken=_is_broken(result, flaw),
     )
 
 
-def _failures_of_cluster(result: ScenarioResult) -> int:
-    by_cause = result.outcome.failures_by_cause
-    return result.outcome.failures - sum(by_cause.get(cause, 0) for cause in _CLIENT_CAUSES)
+def _counted_failures(
+    result: ScenarioResult, flaw: Flaw | ClusterIncident | None, seconds: Sequence[SecondsBucket]
+) -> int:
+    if flaw is Flaw.INVALID or result.load_standstills or _was_disturbed_at_unknown_time(result):
+        return 0
+    if flaw not in (Flaw.FAULT, ClusterIncident.ELECTION):
+        return _failures_of_cluster(result.outcome)
+    periods = [*election_periods(result), *fault_periods(result)]
+    count = 0
+    for second in seconds:
+        first_sent = second.start - result.request_timeout_s
+        if not any(start <= second.end and first_sent <= end for start, end in periods):
+            count += second.failures - _failures_of_client(second.failed)
+    return count
+
+
+def _was_disturbed_at_unknown_time(result: ScenarioResult) -> bool:
+    """A node that was silent or came back, without a fault of ours, may have been down for any part of the run."""
+    absent = {*silent_nodes(result), *(recovery.node for recovery in result.returns)}
+    with_fault = {fault.node for fault in result.faults}
+    return bool(absent - with_fault or _INCIDENTS_WITHOUT_PERIOD.intersection(incidents_in(result)))
+
+
+def _failures_of_cluster(outcome: RunOutcome) -> int:
+    return outcome.failures - _failures_of_client(outcome.failures_by_cause)
+
+
+def _failures_of_client(by_cause: Mapping[Cause, int]) -> int:
+    return sum(by_cause.get(cause, 0) for cause in _CLIENT_CAUSES)
 
 
 def _is_broken(result: ScenarioResult, flaw: Flaw | ClusterIncident | None) -> bool:
@@ -106,7 +135,7 @@ def _is_broken(result: ScenarioResult, flaw: Flaw | ClusterIncident | None) -> b
         return False
     if any(election.serving_s is None and not election.stalled for election in result.elections):
         return False
-    return outcome.failures == outcome.requests and _failures_of_cluster(result) > outcome.failures / 2
+    return outcome.failures == outcome.requests and _failures_of_cluster(outcome) > outcome.failures / 2
 
 
 def _slowest_node_p50_us(result: ScenarioResult) -> int | None:
@@ -117,10 +146,14 @@ def _slowest_node_p50_us(result: ScenarioResult) -> int | None:
     return max((node.p50_us for node in nodes if node.p50_us and node.ok >= _MIN_SUCCESSES_OF_NODE), default=None)
 
 
-def had_silent_node(result: ScenarioResult) -> bool:
+def silent_nodes(result: ScenarioResult) -> list[str]:
     """This is all that shows of a fault on a follower that somebody else has caused."""
     limit_s = max(_MIN_SILENT_S, _MIN_SILENT_SHARE * result.duration_s)
-    return any(time.down_s >= limit_s for time in result.node_times)
+    return [time.node for time in result.node_times if time.down_s >= limit_s]
+
+
+def had_silent_node(result: ScenarioResult) -> bool:
+    return bool(silent_nodes(result))
 
 
 def _flaw_of(result: ScenarioResult) -> Flaw | ClusterIncident | None:
@@ -137,7 +170,7 @@ def _flaw_of(result: ScenarioResult) -> Flaw | ClusterIncident | None:
         return Flaw.SILENT_NODE
     if result.generator_bound is not None:
         return _FLAW_BY_BOTTLENECK[result.generator_bound.bottleneck]
-    if any(map(outcome.failures_by_cause.get, _CLIENT_CAUSES)):
+    if _failures_of_client(outcome.failures_by_cause):
         return Flaw.CLIENT_FAILURES
     if outcome.stopped_early:
         return Flaw.STOPPED

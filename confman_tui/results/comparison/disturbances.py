@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from enum import StrEnum
+from math import inf
 
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.faults.kinds import FaultKind
@@ -44,6 +46,31 @@ def incidents_in(result: ScenarioResult) -> list[ClusterIncident]:
         ClusterIncident.MEMBERSHIP: bool(result.membership_changes),
     }
     return [incident for incident, has_happened in happened.items() if has_happened]
+
+
+def election_periods(result: ScenarioResult) -> Iterator[tuple[float, float]]:
+    """Yield when each election began, and when its downtime had ended and the old leader could be back."""
+    away_s = max((time.down_s for time in result.node_times), default=0.0)
+    for election in filter(None, (*result.elections, result.open_election)):
+        serving_s = inf if election.serving_s is None else election.serving_s
+        length_s = max(serving_s, election.agree_s or 0.0, election.first_write_s or 0.0, away_s)
+        yield election.origin, election.origin + length_s
+    for outage in result.outages:
+        if outage.had_election:
+            yield outage.start, outage.start + outage.seconds
+
+
+def fault_periods(result: ScenarioResult) -> Iterator[tuple[float, float]]:
+    """Yield when each fault was injected, and when its node had recovered."""
+    began = result.outcome.first_request_at(result.warmup_s)
+    injected_on = set()
+    for fault in result.faults:
+        end = inf if fault.recovered_s is None else began + fault.recovered_s
+        if fault.kind not in _UNDOING_KINDS:
+            injected_on.add(fault.node)
+            yield began + fault.offset_s, end
+        elif fault.node not in injected_on:  # it was down when the run began
+            yield began, end
 
 
 def had_unplanned_incident(result: ScenarioResult) -> bool:

@@ -59,6 +59,8 @@ class SidesFlaw(StrEnum):
     NOT_COMPARABLE = "not comparable"
     SLOWER_NODE = "a node is slower"
     FASTER_NODE = "a node is faster"
+    EXCUSED_FAILURES = "failures that may be noise"
+    """A client stall lasts as long as requests fail, which cold nodes or a busy machine can explain."""
     OVERLAP = "the runs overlap"
     """The runs of one side differ as much as the sides."""
 

@@ -35,6 +35,7 @@ from confman_tui.results.comparison.conditions import (
 )
 from confman_tui.results.comparison.disturbances import ClusterIncident
 from confman_tui.results.comparison.metrics import (
+    CLIENT_STALL,
     ELECTION_METRICS,
     FAILURE_RATE,
     SPEED_METRIC_NAMES,
@@ -134,6 +135,10 @@ def _decided(row: MetricComparison, band: NoiseBand, old: _Runs, new: _Runs) -> 
     slow_node = side_with_slow_node(old.conditions, new.conditions)
     if slow_node not in (None, ratio.slower_side):
         return replace(row, left_out=SidesFlaw.SLOWER_NODE if slow_node == "new" else SidesFlaw.FASTER_NODE)
+    slower, faster = (new, old) if ratio.slower_side == "new" else (old, new)
+    has_failures = any(run.counted_failures for run in slower.conditions)
+    if metric.name == CLIENT_STALL.name and has_failures and _cold_or_busy(slower, faster):
+        return replace(row, left_out=SidesFlaw.EXCUSED_FAILURES)
     if not ratio.is_large:
         return replace(row, ratio=ratio)
     if not are_apart(old_values, new_values):

@@ -29,6 +29,7 @@ from confman_tui.results.comparison.model import (
 from confman_tui.results.comparison.notes import notes_on_run
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.seconds_bucket import SecondsBucket
 
 
 class SavedRun(Protocol):
@@ -41,6 +42,7 @@ class SavedRun(Protocol):
     @property
     def id(self) -> str: ...
     def result(self) -> ScenarioResult | None: ...
+    def measured_seconds(self) -> Sequence[SecondsBucket]: ...
     def drill(self) -> DrillEnded | None: ...
     def series(self) -> RunSeries | None: ...
 
@@ -118,16 +120,18 @@ def _pool_scenario(pooled: PooledSamples, run: SavedRun) -> None:
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
         raise UsageError(f"{run.id} has no results: {why}")
-    pool_result(pooled, run.manifest, result)
+    pool_result(pooled, run.manifest, result, run.measured_seconds() if result.outcome.failures else ())
 
 
-def pool_result(pooled: PooledSamples, manifest: Manifest, result: ScenarioResult) -> None:
+def pool_result(
+    pooled: PooledSamples, manifest: Manifest, result: ScenarioResult, seconds: Sequence[SecondsBucket] = ()
+) -> None:
+    """The ``seconds`` are those of the last repeat."""
     # if each repeat has its own folder, its metrics are those of that run alone
     samples = (latest_run_sample(result),) if manifest.group else repetition_samples(result)
     runs = result.parts[-len(samples) :] or [result] * len(samples)
-    pooled.add(
-        manifest, [replace(sample, conditions=conditions_of(run)) for sample, run in zip(samples, runs, strict=False)]
-    )
+    conditions = [*map(conditions_of, runs[:-1]), conditions_of(runs[-1], seconds)]
+    pooled.add(manifest, [replace(sample, conditions=own) for sample, own in zip(samples, conditions, strict=False)])
     pooled.load_changes |= load_changes(result)
     pooled.faults_by_key.add(" + ".join(sorted(faults_by_key(result))) or "none")
     if result.outcome.p50_us is not None and result.outcome.p99_us is not None and not result.outcome.stopped_early:

@@ -23,6 +23,7 @@ from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.suites import SUITE, Suite, suites_among
 from confman_tui.results.verdict import State
 from confman_tui.storage.files.drill_files import read_drill
@@ -32,6 +33,7 @@ from confman_tui.storage.files.hunt_json import read_hunt
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series
 from confman_tui.storage.files.summary import read_summary
+from confman_tui.storage.files.timeline_rows import read_timeline
 from confman_tui.storage.runs.early_results import migrate_early_results
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER
@@ -84,6 +86,14 @@ class StoredRun(msgspec.Struct, frozen=True):
         result, _ = read_summary(path)
         # up to 0.9.0, only the manifest tells
         return replace(result, is_trial=True) if self.manifest.metrics.state == State.OVER_LIMIT else result
+
+    def measured_seconds(self) -> list[SecondsBucket]:
+        """Read the timeline, without the warm-up; empty if it is missing or damaged."""
+        try:
+            timeline = read_timeline(self.path("timeline.csv"))
+        except ResultsError:
+            return []
+        return [row for row in timeline.rows if not row.warmup]
 
     def drill(self) -> DrillEnded | None:
         path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
