@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from confman_tui.core.text.numbers import UNKNOWN_TEXT
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import row_verdict_texts
+from confman_tui.results.comparison.answer import row_answer
 from confman_tui.results.comparison.metrics import CAPACITY, CLIENT_STALL, FAILURE_RATE, THROUGHPUT
 from confman_tui.results.comparison.model import (
     ComparisonUnit,
@@ -33,7 +33,7 @@ def overview_table(comparisons: Sequence[RunComparison], problems: Sequence[str]
     """Return the `numbers_table` with each row's verdict in words, for Markdown, which has no bars."""
     numbers = numbers_table(comparisons, problems)
     uncompared = [reason for _, reason in uncompared_rows(problems)]
-    verdicts = [*(row_verdict_texts(comparison)[0] for comparison in comparisons), *uncompared]
+    verdicts = [*map(row_answer, comparisons), *uncompared]
     tones = list(map(_tone_of, comparisons))
     tones += ["warn"] * len(uncompared)
     rows = [(*cells, verdict) for cells, verdict in zip(numbers.rows, verdicts, strict=True)]

@@ -1,4 +1,4 @@
-"""Words the answer to "did my change help?": in one line for a whole comparison, and in a few words for each row."""
+"""Words the answer to "did my change help?": in one line, for a whole comparison or for one of its rows."""
 
 from __future__ import annotations
 
@@ -12,22 +12,14 @@ from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
 from confman_tui.results.comparison.model import (
     ComparisonUnit,
     ComparisonVerdict,
-    Handicap,
     RunComparison,
     SidesFlaw,
     SpeedRatio,
 )
 from confman_tui.results.comparison.row_change import RowChange, changes_in, much_worse_changes, row_change
-from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.node_timings import TIMING_LABELS, timing_text
 
 _WORSE_AND_BETTER = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
-_NEEDS_TEXTS = {
-    Handicap.NEW_NODES: "cold nodes need",
-    Handicap.BUSY_MACHINE: "a busy machine needs",
-    Handicap.READ_ROLE: "another role needs",
-    Handicap.MORE_KEYS: "more keys need",
-}
 _NOTABLE_TIMING_FACTOR = 2.0
 _NO_VERDICT = "no verdict"
 NO_CLEAR_CHANGE = "no clear change"
@@ -38,22 +30,32 @@ _PARTS_OF_MIX = ("reads_p50_us", "writes_p50_us")
 def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
     """Return a line such as ``better: reads are 3.2× as fast``. Lost writes and failures come before the verdict, and
     what casts doubt on it comes last."""
-    losses = _lost_writes_text(comparisons)
-    harms = list(filter(None, (losses, words.more_failures_text(comparisons))))
+    has_losses = bool(_lost_writes_text(comparisons))
     doubts = {
-        "some runs failed": not losses and any(comparison.failures for comparison in comparisons),
+        "some runs failed": not has_losses and any(comparison.failures for comparison in comparisons),
         "the runs are not comparable": any(comparison.not_comparable for comparison in comparisons),
         "some runs were not compared": bool(problems),
     }
     doubt_texts = [text for text, applies in doubts.items() if applies]
+    return "; ".join([_answer(comparisons, with_pointer=not doubt_texts), *doubt_texts])
+
+
+def row_answer(comparison: RunComparison) -> str:
+    """Return the answer for one scenario alone, and why it was left out."""
+    answer = _answer([comparison], with_pointer=False)
+    change = row_change(comparison)
+    return f"{answer}; left out: {change.left_out}" if change and change.left_out else answer
+
+
+def _answer(comparisons: Sequence[RunComparison], *, with_pointer: bool) -> str:
+    harms = list(filter(None, (_lost_writes_text(comparisons), words.more_failures_text(comparisons))))
     if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
         verdict = _verdict_text(comparisons)
     elif harms:
         verdict = ": ".join(filter(None, (_NO_VERDICT, _much_worse_text(comparisons))))
     else:
-        verdict = _no_clear_change_text(comparisons, with_pointer=not doubt_texts)
-    clauses = [*harms, f"overall: {verdict}"] if harms else [verdict]
-    return "; ".join([*clauses, *doubt_texts])
+        verdict = _no_clear_change_text(comparisons, with_pointer=with_pointer)
+    return "; ".join([*harms, f"overall: {verdict}"]) if harms else verdict
 
 
 def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
@@ -166,39 +168,9 @@ def _subject_of(change: RowChange) -> str:
     return "reads" if has_reads else "writes"
 
 
-def row_verdict_texts(comparison: RunComparison) -> tuple[str, ...]:
-    """Return the verdict on one scenario with its change or reason, and then the bare verdict."""
-    return _row_verdict_text(comparison), words.overall_verdict([comparison])
-
-
-def _row_verdict_text(comparison: RunComparison) -> str:
-    verdict = words.overall_verdict([comparison])
-    change = row_change(comparison)
-    if comparison.new.lost:
-        return "writes lost or diverged"
-    if change is None or verdict == words.MIXED_ANSWER:
-        return verdict
-    prefix = f"{verdict}: " if verdict in _WORSE_AND_BETTER else ""
-    if (failing := failing_side(comparison.metrics)) and (change.is_of_failures or not prefix):
-        return prefix + ("more failures" if failing == "new" else "fewer failures")
-    if _has_tested_verdict([comparison]):
-        return ": ".join([verdict, *words.main_change_texts([comparison])[:1]])
-    if change.left_out:
-        return f"{_NO_VERDICT}: {change.left_out}"
-    if (ratio := change.row.ratio) is None:
-        return change.verdict
-    is_named = change.row.metric.name in _PARTS_OF_MIX or not _is_of_speed(change)
-    subject = f"{_subject_of(change)} " if is_named else ""
-    return prefix + subject + (change_text(change) if ratio.is_large else shortfall_text(ratio))
-
-
 def change_text(change: RowChange) -> str:
-    """Return a text such as ``1.4× slower``, ``3× as long`` or ``no success``."""
+    """Return a text such as ``1.4× slower`` or ``3× as long``."""
     metric = change.row.metric
-    if change.is_of_failures:
-        return "{}→{} % failed".format(*words.value_texts(change.row))
-    if change.factor == inf and _is_of_speed(change):
-        return "no success before" if change.speedup else "no success"
     has_risen = (change.speedup > 1) == metric.more_is_better
     if change.factor == inf:
         return "up from 0" if has_risen else "down to 0"
@@ -208,14 +180,6 @@ def change_text(change: RowChange) -> str:
     if metric.unit in (ComparisonUnit.MICROSECONDS, ComparisonUnit.SECONDS):
         return f"{factor} {'as long' if has_risen else 'shorter'}"
     return f"{factor} {'as high' if has_risen else 'lower'}"
-
-
-def shortfall_text(ratio: SpeedRatio) -> str:
-    """Return a text such as ``2.2× slower; cold nodes need 5×``."""
-    is_raised = ratio.handicaps not in ((), (Handicap.MORE_KEYS,)) or ratio.needed >= LARGE_FACTOR + 0.05
-    needs = _NEEDS_TEXTS[ratio.handicaps[0]] if ratio.handicaps and is_raised else "needs"
-    direction = "slower" if ratio.slower_side == "new" else "as fast"
-    return f"{exact_factor_text(ratio.factor, ratio)} {direction}; {needs} {factor_text(ratio.needed)}"
 
 
 def exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:

@@ -41,12 +41,10 @@ def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Coll
         return ""
     own, others = (old, new) if side == "old" else (new, old)
     if _warms_under_load(old, new):
-        own_s, others_s = _served_by_sides_s(own, others, saved)
-        theirs = "the other side's is unknown" if others_s is None else f"{others_s:,.0f} s before the other side"
-        return f"the {side} side's nodes may have been cold: saved runs show {own_s:.0f} s of load before it ({theirs})"
-    text = f"the {side} side began on new nodes, {min(_known_ages_s(own)):.0f} s after their start"
-    text = f"only {text}" if _known_ages_s(others) else f"{text} (the other side's age is unknown)"
-    return f"{text}: such nodes can be several times slower for a minute"
+        served_s, _ = _served_by_sides_s(own, others, saved)
+        return f"the {side} side's nodes may have been cold: saved runs show {served_s:.0f} s of load before it"
+    age_s = min(_known_ages_s(own))
+    return f"the {side} side began on new nodes, {age_s:.0f} s after their start, so they may have been cold"
 
 
 def _warms_under_load(old: Sequence[Manifest], new: Sequence[Manifest]) -> bool:

@@ -107,7 +107,7 @@ def too_few_samples_text(compared: Sequence[MetricComparison], old: Side, new: S
         lacking = any(row.verdict is ComparisonVerdict.TOO_FEW for row in compared)
         return "too few runs have some of the metrics: four per side can show a difference" if lacking else ""
     if (old.runs, new.runs) == (old.samples, new.samples):
-        return f"{runs}: most changes can't be distinguished from chance; {POINTER_TO_AB}"
+        return f"{runs}: most changes can't be distinguished from chance"
     return (
         f"{runs} count as {old.samples} against {new.samples}: {old.sample_kind}s that follow one another on one side "
         f"are one sample, because a machine's speed drifts. `{PROGRAM} ab` alternates the sides; by hand, take four "

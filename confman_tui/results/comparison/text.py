@@ -21,7 +21,6 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DRIFT_FACTOR, TAIL_DRIFT_FACTOR
 
 DISPLAY_UNITS = {
     ComparisonUnit.PER_SECOND: "req/s",
@@ -42,13 +41,9 @@ LEGEND = (
     "latency, elections), 1 % (throughput, median) or 0.1 % of the requests (failures); otherwise the interval is "
     "extended to 0",
 )
-DRIFT_LEGEND = (
-    "better, worse from repeats: their ranges don't overlap, and the values differ by a factor of more than "
-    f"{DRIFT_FACTOR:g} ({TAIL_DRIFT_FACTOR:g} for tail latency), or by more if something else could have slowed a side"
-)
-LARGE_CHANGE_LEGEND = (
-    f"better, worse from few runs: throughput or p50 differs by a factor of {LARGE_FACTOR:g}, or by more if something "
-    "else could have slowed the slower side"
+_BAND_LEGEND = (
+    f"better, worse without a test: outside the noise, which is {LARGE_FACTOR:g}× for single runs, less for repeats "
+    "whose ranges are apart, and more if something else could have slowed a side"
 )
 MIXED_ANSWER = "partly worse, partly better"
 _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
@@ -184,11 +179,8 @@ def _size_of_change(compared: MetricComparison) -> float:
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
     """Explain how the verdicts of these comparisons were reached."""
     lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
-    bands = [row.band for comparison in comparisons for row in comparison.metrics if row.band and row.ratio]
-    if any(band.is_of_repeats for band in bands):
-        lines.append(DRIFT_LEGEND)
-    if any(not band.is_of_repeats for band in bands):
-        lines.append(LARGE_CHANGE_LEGEND)
+    if any(row.ratio for comparison in comparisons for row in comparison.metrics):
+        lines.append(_BAND_LEGEND)
     return lines
 
 

@@ -87,7 +87,6 @@ def test_other_systems_are_cold_by_their_age(old, new, side):
     assert side_on_new_nodes(*sides) == side
     text = new_nodes_text(*sides)
     assert (f"the {side} side began on new nodes, 10 s after their start" in text) == (side is not None)
-    assert text.startswith("only") == (side is not None and old[1] is not None)
 
 
 @pytest.mark.parametrize(("new_age_s", "side"), [(20, None), (90, "old")])

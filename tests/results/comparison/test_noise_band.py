@@ -20,7 +20,7 @@ from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import NodeOutcome
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.tables.comparison_notes import brief_notes
-from confman_tui.results.comparison.answer import changed_timings_text, overall_answer, row_verdict_texts
+from confman_tui.results.comparison.answer import changed_timings_text, overall_answer, row_answer
 from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.row_change import row_change
@@ -153,18 +153,18 @@ def test_what_could_have_slowed_a_side_widens_the_band(faster, slower, needed, c
 @pytest.mark.parametrize(
     ("slower", "text", "verdict"),
     [
-        (run(22, is_cold=True), "2.2× slower; cold nodes need 5×", "too few runs to say"),
-        (run(24.9), "2.49× slower; needs 2.5×", "too few runs to say"),
-        (run(30, keys=2000), "3× slower; more keys need 5×", "key counts differ"),
+        (run(22, is_cold=True), "2.2× slower", "too few runs to say"),
+        (run(24.9), "2.49× slower", "too few runs to say"),
+        (run(30, keys=2000), "3× slower", "key counts differ"),
     ],
 )
-def test_a_smaller_change_keeps_its_json_value_and_says_what_it_needed(slower, text, verdict):
+def test_a_smaller_change_keeps_its_json_value_and_is_no_clear_change(slower, text, verdict):
     compared = compare_results(run(), slower)
     document = comparisons_document([compared])
     assert document["verdict"] == verdict
     assert document["answer"].startswith("no clear change: ")
-    assert document["answer"].endswith(f"{text.partition(';')[0]}; X or ab measures small changes")
-    assert row_verdict_texts(compared)[0] == text
+    assert document["answer"].endswith(f"{text}; X or ab measures small changes")
+    assert document["answer"] == f"{row_answer(compared)}; X or ab measures small changes"
 
 
 def test_a_tail_or_the_median_of_a_mix_gets_no_verdict():
@@ -191,7 +191,7 @@ def test_a_run_that_does_not_show_the_clusters_speed_is_left_out(changes, reason
     for pair in permutations((repeats(*[10] * count), repeats(*[100] * count, **changes))):
         compared = compare_results(*pair)
         assert not any(row.better_side for row in compared.metrics)
-        assert row_verdict_texts(compared)[0] == f"no verdict: {reason}"
+        assert row_answer(compared).endswith(f"; left out: {reason}")
         assert row_change(compared).factor >= 10
 
 
@@ -286,14 +286,14 @@ def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
 def test_failures_and_lost_writes_come_first():
     broken = compare_results(run(), run(1, **failing(200)))
     assert overall_answer([broken]) == "failed requests rose from 0.00 to 20.0 %; overall: worse"
-    assert row_verdict_texts(broken)[0] == "worse: more failures"
     losing = compare_results(run(), run(1, verification=Verification(acknowledged=1000, checked=1000, lost=3)))
     badge = overview_page([losing]).head.badge
     assert (badge.text.partition(";")[0], badge.tone) == ("3 writes lost or diverged, 0 before", "bad")
 
 
 @pytest.mark.parametrize(
-    ("follower_us", "text"), [(51_000, "no verdict: a node is slower"), (500, "better: 5× as fast")]
+    ("follower_us", "text"),
+    [(51_000, "no clear change: read-10u has a much slower node"), (500, "better: reads are 5× as fast")],
 )
 def test_a_fast_leader_does_not_hide_slow_followers(follower_us, text):
     def readers(leader_us, follower_us):
@@ -304,7 +304,7 @@ def test_a_fast_leader_does_not_hide_slow_followers(follower_us, text):
 
     compared = compare_results(readers(2000, 2000), readers(400, follower_us))
     assert (compared.metric("p50_us").verdict == "better") == text.startswith("better")
-    assert row_verdict_texts(compared)[0] == text
+    assert row_answer(compared).startswith(text)
 
 
 def test_opposite_changes_are_both_named():
