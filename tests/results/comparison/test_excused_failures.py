@@ -7,9 +7,9 @@ from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.formatting import iso
 from confman_tui.settings.faults.kinds import FaultKind
-from tests.results.comparison.test_noise_band import failing, repeats, run
 from tests.support.compared_runs import keep
 from tests.support.result_samples import NODES, START, election
+from tests.support.suite_runs import failing, repeats, run
 
 THROUGHOUT = range(15)
 ELECTION = {"elections": (election(fault=None),)}

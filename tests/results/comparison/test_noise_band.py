@@ -11,9 +11,7 @@ import pytest
 from msgspec import structs
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.metrics.histogram import encode, histogram_of
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model.failure_causes import Cause
@@ -30,8 +28,9 @@ from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.previous_run import compared_with
-from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
-from tests.support.result_samples import NODES, START, election, node_metrics, outcome, result
+from tests.support.compared_runs import in_turn, keep, result_of_seed
+from tests.support.result_samples import NODES, START, election, node_metrics
+from tests.support.suite_runs import failing, repeats, run
 
 RECORDED = Path(__file__).parents[2] / "data/confman-suites.csv"
 """The figures of default suites on a real Confman, with the nodes and the load on two cores."""
@@ -39,30 +38,8 @@ UNCHANGED = ("same-1", "same-2", "same-3", "same-6", "kept-1", "warm-1", "busy-1
 UNCHANGED_AND_QUIET = ("quiet-cold-1", "quiet-cold-2", "quiet-warm-1", "quiet-warm-2")
 
 
-def run(p50_ms=10, *, name="write-10u", keys=1000, is_cold=False, others=0.0, totals=None, **changes):
-    """Return the manifest and the result of a suite's run; ``others`` is in cores, of two."""
-    counts = {"requests": 1000, "writes_ok": 1000, "failures": 0, "failures_by_cause": {}, "p50_us": p50_ms * 1000}
-    generator = None if others is None else GeneratorUse({}, usable_cpu=CpuUse(0.0, 0.2, 1.8 - others, others))
-    counts["window_s"] = 15.0
-    fields = {"elections": (), "entries_before": keys, "generator": generator, **changes}
-    cluster = ClusterInfo(nodes_started=START - 500 if is_cold else None)
-    saved = manifest("2027-run", scenario=name, of_scenario=name, suite_entries_before=100, cluster=cluster)
-    return saved, result(name, outcome=outcome(**counts | (totals or {})), **fields)
-
-
-def repeats(*p50s_ms, **changes):
-    """Return the manifest and the result of ``--repeat``."""
-    runs = [run(p50_ms, **changes) for p50_ms in p50s_ms]
-    return runs[0][0], repeated([measured for _, measured in runs])
-
-
 def limited_by(bottleneck):
     return {"generator_bound": GeneratorBound(9, "no core was free", "", bottleneck=bottleneck)}
-
-
-def failing(failures, requests=1000, cause=Cause.TIMEOUT, **totals):
-    counts = {"requests": requests, "failures": failures, "writes_ok": requests - failures}
-    return {"totals": {**counts, "failures_by_cause": {cause: failures}, **totals}}
 
 
 def recorded_run(suite, scenario, read_role, seconds, others_cores, **counts):
