@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import aclosing, suppress
 from dataclasses import astuple, replace
+from http import HTTPStatus
 from typing import Final
 
 import httpx
@@ -243,7 +244,8 @@ class ClusterClient(BaseClient):
                 raise refused(f"{self._short_name(node)} {error}") from None
             if error.foreign and response.status in PROXY_ERROR_STATUSES:
                 raise UnreachableError(f"{self._short_name(node)} {error}", PollKind.RESET) from None
-            if error.foreign and response.status >= 500:
+            # a 501 only says that this server has no such request, as a 404 does
+            if error.foreign and response.status >= 500 and response.status != HTTPStatus.NOT_IMPLEMENTED:
                 raise StatusFailedError(str(error)) from None
             rejected = GenericRejectionError if error.generic else RejectedError
             raise (UnknownSystemError if error.foreign else rejected)(str(error)) from None

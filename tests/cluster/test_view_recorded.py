@@ -31,8 +31,8 @@ EXPECTED: dict[str, list[tuple[float, str, str, int]]] = {
         (0.083, "all_agree", "6100", 2),
         (2.078, "not_answering", "6100", 2),
         (2.078, "leader_lost", "6100", 2),
-        (2.078, "follows_dead_leader", "6200", 2),
-        (2.078, "follows_dead_leader", "6300", 2),
+        (4.74, "loss_confirmed", "6100", 2),  # when :6200 gives its leader up
+        (4.74, "follows_dead_leader", "6300", 2),
         (5.947, "term_advanced", "*", 3),
         (7.473, "elected", "6300", 3),
         (8.997, "leader_serving", "6300", 3),
@@ -43,8 +43,8 @@ EXPECTED: dict[str, list[tuple[float, str, str, int]]] = {
         (0.108, "all_agree", "6300", 3),
         (2.1, "not_answering", "6300", 3),
         (2.1, "leader_lost", "6300", 3),
-        (2.1, "follows_dead_leader", "6100", 3),
-        (2.1, "follows_dead_leader", "6200", 3),
+        (4.733, "loss_confirmed", "6300", 3),
+        (4.733, "follows_dead_leader", "6100", 3),
         (6.482, "term_advanced", "*", 4),
         (7.963, "elected", "6100", 4),
         (8.27, "leader_serving", "6100", 4),
@@ -88,7 +88,7 @@ EXPECTED: dict[str, list[tuple[float, str, str, int]]] = {
 
 # A resumed node says "leader" for 25 ms: the slow grid happens to ask within them, the fast one is kept waiting by a
 # deadline that began before.
-RESUMED: dict[tuple[str, float], list[tuple[float, str, str, int]]] = {
+BY_GRID: dict[tuple[str, float], list[tuple[float, str, str, int]]] = {
     ("leader_pause", 0.02): [(14.093, "node_back", "6100", 3)],
     ("leader_pause", 0.1): [
         (14.093, "node_back", "6100", 2),
@@ -97,6 +97,8 @@ RESUMED: dict[tuple[str, float], list[tuple[float, str, str, int]]] = {
     ],
     ("leader_pause_short", 0.02): [(8.118, "node_back", "6300", 4)],
     ("leader_pause_short", 0.1): [(8.118, "node_back", "6300", 3), (8.118, "stale_leader", "6300", 3)],
+    # The fast grid is asking at the kill. That reset proves nothing, so the next poll's refusal confirms the loss.
+    ("leader_kill", 0.02): [(2.164, "loss_confirmed", "6200", 1)],
     # Restarted, it says 503 for 34 ms before it follows: the slow grid asks after them.
     ("follower_kill", 0.02): [(9.189, "all_agree", "6100", 4)],
 }
@@ -124,7 +126,7 @@ def run(polls):
 def test_each_change_of_a_recorded_timeline_is_reported_once_and_in_time(name, every_s):
     _, facts = run(timeline(name, every_s))
     rest = list(facts)
-    for earliest, kind, port, term in EXPECTED[name] + RESUMED.get((name, every_s), []):
+    for earliest, kind, port, term in EXPECTED[name] + BY_GRID.get((name, every_s), []):
         # A silent node is asked again only after its deadline, so its return can be seen that much later.
         slack = (
             every_s
