@@ -183,7 +183,8 @@ async def test_a_silent_address_of_a_node_is_passed_over_next_time(monkeypatch):
 @pytest.mark.linux
 @pytest.mark.parametrize("light", [True, False])
 async def test_a_clients_timeout_covers_a_connection_whose_first_packet_is_dropped(light):
-    with socket.create_server(("127.0.0.1", 0), backlog=0) as full, socket.create_connection(full.getsockname()):
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as full:
+        socket.create_connection(full.getsockname()).close()  # it fills the queue until it is accepted
         async with ClusterClient("", timeout_s=DEADLINE_S, connect_s=0.01, light=light) as client:
             node = f"http://127.0.0.1:{full.getsockname()[1]}"
             sending = asyncio.ensure_future(client.invoke(node, HttpRequest("GET", "/"), 100))
