@@ -79,6 +79,11 @@ _OUTCOME_WITHOUT_RESPONSE: Final = {
 }
 
 
+def _is_server_failure(status: int) -> bool:
+    """A 501 only says that the server has no such request, as a 404 does."""
+    return status >= 500 and status != HTTPStatus.NOT_IMPLEMENTED
+
+
 class ClusterClient(BaseClient):
     """An asyncio client for any supported system, bound to the event loop that first uses it. Methods take the base URL
     of the node to send to, and raise subclasses of `ClusterError`."""
@@ -244,8 +249,7 @@ class ClusterClient(BaseClient):
                 raise refused(f"{self._short_name(node)} {error}") from None
             if error.foreign and response.status in PROXY_ERROR_STATUSES:
                 raise UnreachableError(f"{self._short_name(node)} {error}", PollKind.RESET) from None
-            # a 501 only says that this server has no such request, as a 404 does
-            if error.foreign and response.status >= 500 and response.status != HTTPStatus.NOT_IMPLEMENTED:
+            if error.foreign and _is_server_failure(response.status):
                 raise StatusFailedError(str(error)) from None
             rejected = GenericRejectionError if error.generic else RejectedError
             raise (UnknownSystemError if error.foreign else rejected)(str(error)) from None
