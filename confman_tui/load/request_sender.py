@@ -80,6 +80,8 @@ class UserRequestSender:
         self._policy: RequestPolicy | None = None
         """Made at the first response of a request that is not a plain success."""
         self._first_node = ""
+        self._outdated_leader: str | None = None
+        """The node that redirected the request, if the polls still took it for the leader then."""
         self.node = ""
         """The node of the last attempt."""
         self.redirect: Redirect | None = None
@@ -125,7 +127,7 @@ class UserRequestSender:
         if self.redirect is not None:
             # It leads to the leader, which a node may know sooner than the polls. Under ``locust``, nothing is polled.
             is_known_to_fail = self.node in targets.nodes and self.node not in targets.ready
-            node = targets.leader if is_known_to_fail else None
+            node = targets.leader if is_known_to_fail and targets.leader != self._outdated_leader else None
         elif context.balancer is not None:
             if waited_s < CONNECT_PATIENCE_S or context.stopping:
                 return None
@@ -187,6 +189,7 @@ class UserRequestSender:
         took_s = perf_counter() - began
         url = self.node + self.prepared.request.path
         self.redirect = Redirect(node, int(took_s * 1_000_000), time() - took_s, url)
+        self._outdated_leader = self.node if self.node == self._context.board.current.leader else None
         self.node = node
 
     def _reroute(self, node: str) -> None:

@@ -169,6 +169,16 @@ def test_a_user_that_ignores_the_polls_waits_for_its_own_node(engine, server):
     assert outcome.failures_by_cause == {Cause.TIMEOUT: outcome.requests}
 
 
+@pytest.mark.linux
+def test_a_redirected_request_does_not_go_back_to_the_node_that_denied_to_lead(engine):
+    with dropping_listener() as listener:
+        silent = url_of(listener)
+        with HostileServer(lambda _: [http(307, b"", f"Location: {silent}/")]) as former_leader:
+            engine.set_targets(former_leader.url, (former_leader.url,), (former_leader.url, silent))
+            outcome = run_until_written(engine, replace(plan(users=1), request_timeout_s=0.2), 1)
+    assert outcome.failures_by_cause == {Cause.TIMEOUT: outcome.requests}
+
+
 def test_a_redirect_is_not_given_up_where_nothing_is_polled():
     variables = {"BENCH_API_KEY": "key", "BENCH_NAMESPACES": "bench"}
     shared = context_from_variables(variables, "http://127.0.0.1:6100", reads=False, writes=True)
