@@ -41,10 +41,10 @@ from confman_tui.systems.launch import LaunchKind
 from confman_tui.systems.registry import reference
 
 if TYPE_CHECKING:
+    from confman_tui.ab.plan import ExperimentPlan
     from confman_tui.demo.supervisor import DemoCluster
+    from confman_tui.hunt.search.plan import HuntPlan
     from confman_tui.launch.launched import LaunchedCluster
-    from confman_tui.session.experiment.plan import ExperimentPlan
-    from confman_tui.session.hunt.plan import HuntPlan
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
 """Threads (a process counts as one) that a session needs, and that each worker or demo node adds."""
@@ -195,7 +195,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     if traits.reads_saved_runs and traits.front_end is FrontEnd.TEXT:
         return _run_saved_runs_command(settings)
     if settings.results_only:
-        from confman_tui.presentation.commands.results_only import results_only
+        from confman_tui.commands.results_only import results_only
 
         write_result(results_only(settings.output_dir, as_json=settings.json, verbose=settings.verbose))
         return errors.EXIT_OK
@@ -233,7 +233,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
 
 def checked_experiment_plan(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
     """Plan ``confman-tui ab``, and check both sides before either is started; raises UsageError."""
-    from confman_tui.session.experiment.plan import plan_experiment
+    from confman_tui.ab.plan import plan_experiment
 
     plan = plan_experiment(resolved, flags, environ)
     for side in plan.sides.values():
@@ -243,7 +243,7 @@ def checked_experiment_plan(resolved: ResolvedSettings, flags: Flags, environ: M
 
 
 def _plan_experiment_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -> ExperimentPlan:
-    from confman_tui.session.experiment.plan import command_line_of_form
+    from confman_tui.ab.plan import command_line_of_form
 
     flags, specs = command_line_of_form(texts, dashboard_flags)
     resolved = resolve(AB, flags, os.environ, config_file(), themes.last_chosen_theme(), specs)
@@ -265,7 +265,7 @@ def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
 
 def checked_hunt_plan(resolved: ResolvedSettings) -> HuntPlan:
     """Plan ``confman-tui hunt`` before any cluster is started; raises UsageError."""
-    from confman_tui.session.hunt.plan import plan_hunt
+    from confman_tui.hunt.search.plan import plan_hunt
 
     plan = plan_hunt(resolved)
     _check_threads_for(resolved.settings)
@@ -273,7 +273,7 @@ def checked_hunt_plan(resolved: ResolvedSettings) -> HuntPlan:
 
 
 def _plan_hunt_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -> HuntPlan:
-    from confman_tui.session.hunt.plan import flags_of_form
+    from confman_tui.hunt.search.plan import flags_of_form
 
     flags = flags_of_form(texts, dashboard_flags)
     return checked_hunt_plan(resolve(HUNT, flags, os.environ, config_file(), themes.last_chosen_theme()))
@@ -335,15 +335,15 @@ def _run_saved_runs_command(settings: Settings) -> int:
 def _import_saved_runs_command(settings: Settings) -> Callable[[Settings], tuple[str, int]]:
     command: Callable[[Settings], tuple[str, int]]
     if settings.command == RUNS:
-        from confman_tui.presentation.commands.saved_runs import run_runs as command
+        from confman_tui.commands.saved_runs import run_runs as command
     elif settings.command == REPORT:
-        from confman_tui.presentation.commands.report import run_report as command
+        from confman_tui.commands.report import run_report as command
     elif settings.command == CHECK:
-        from confman_tui.presentation.commands.check import run_check as command
+        from confman_tui.commands.check import run_check as command
     elif settings.format == "history":
-        from confman_tui.presentation.commands.check import export_history as command
+        from confman_tui.commands.check import export_history as command
     elif settings.command == COMPARE:
-        from confman_tui.presentation.commands.compare import run_compare as command
+        from confman_tui.commands.compare import run_compare as command
     else:
         from confman_tui.tui.replay.export import run_export as command
     return command

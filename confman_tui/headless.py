@@ -27,26 +27,26 @@ from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.printing.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
+from confman_tui.printing.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
+from confman_tui.printing.event_printer import QUIET_PHASES as QUIET_PHASES
+from confman_tui.printing.event_printer import TOPIC_PREFIXES as TOPIC_PREFIXES
+from confman_tui.printing.event_printer import WARMUP_LABEL as WARMUP_LABEL
+from confman_tui.printing.event_printer import Printer as Printer
+from confman_tui.printing.json_lines_printer import JsonLinesPrinter as JsonLinesPrinter
+from confman_tui.printing.line_printer import WarningsOnlyPrinter as WarningsOnlyPrinter
+from confman_tui.printing.progress_bar import ProgressBar
+from confman_tui.printing.watch_lines import summary_json_line
 from confman_tui.results.command import CommandResult, PartWithVerdict
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
-from confman_tui.session.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
-from confman_tui.session.event_printer import QUIET_PHASES as QUIET_PHASES
-from confman_tui.session.event_printer import TOPIC_PREFIXES as TOPIC_PREFIXES
-from confman_tui.session.event_printer import WARMUP_LABEL as WARMUP_LABEL
-from confman_tui.session.event_printer import Printer as Printer
 from confman_tui.session.events import Event, NoticeGiven
-from confman_tui.session.line_printer import WarningsOnlyPrinter as WarningsOnlyPrinter
 from confman_tui.session.opening import connect, open_cluster
-from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.session import Session
-from confman_tui.session.watch.json_lines_printer import JsonLinesPrinter as JsonLinesPrinter
-from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
@@ -57,11 +57,11 @@ from confman_tui.storage.runs.command_findings import save_command_findings
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
 
 if TYPE_CHECKING:
-    from confman_tui.results.comparison.experiment import ExperimentResult
-    from confman_tui.results.hunt.result import HuntResult
-    from confman_tui.session.experiment.fresh_run import StoppableRunner
-    from confman_tui.session.experiment.plan import ExperimentPlan
-    from confman_tui.session.hunt.plan import HuntPlan
+    from confman_tui.ab.plan import ExperimentPlan
+    from confman_tui.ab.result import ExperimentResult
+    from confman_tui.hunt.result import HuntResult
+    from confman_tui.hunt.search.plan import HuntPlan
+    from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
 
 
 _Result = TypeVar("_Result")
@@ -190,7 +190,7 @@ def _save_and_report(settings: Settings, started_at: float, result: CommandResul
     result = save_command_findings(settings.output_dir, result)
     if not settings.reports:
         return result, []
-    from confman_tui.presentation.commands.report_files import write_command_reports  # imports jinja2
+    from confman_tui.commands.report_files import write_command_reports  # imports jinja2
 
     result, lines = write_command_reports(
         settings.output_dir, settings.reports, started_at, os.environ, result, verbose=settings.verbose
@@ -249,7 +249,7 @@ def _comparison_with_previous_suite(session: Session) -> ResultPage | None:
     scenarios = session.result.scenarios
     if len(scenarios) < 2 or not any(result.comparison for result in scenarios):
         return None
-    from confman_tui.presentation.commands.compared_suites import overview_of_last_suite
+    from confman_tui.commands.compared_suites import overview_of_last_suite
     from confman_tui.storage.runs.run_store import RunStore
 
     return overview_of_last_suite(RunStore(session.settings.output_dir), {run.run_id for run in session.result.runs})
@@ -287,8 +287,8 @@ def run_drill(
 
 def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run ``confman-tui ab``, with a line for each sample. Raises UsageError or ClusterError if none can be taken."""
-    from confman_tui.results.comparison.experiment_text import sample_text
-    from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
+    from confman_tui.ab.runner import ExperimentProgress, ExperimentRunner
+    from confman_tui.ab.words import sample_text
 
     output = printer or Printer(sys.stderr)
     printed_samples = 0
@@ -311,8 +311,8 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
 
 def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run ``confman-tui hunt``, with a line for each trial. Raises UsageError or ClusterError if none can be run."""
-    from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
-    from confman_tui.wording.of_hunts import trial_line
+    from confman_tui.hunt.search.runner import HuntProgress, HuntRunner
+    from confman_tui.hunt.words import trial_line
 
     output = printer or Printer(sys.stderr)
     printed_trials = 0
@@ -356,14 +356,14 @@ def _run_until_signal(
 
 
 def report_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> CommandResult:
-    from confman_tui.presentation.building.comparisons import experiment_page
+    from confman_tui.ab.page import experiment_page
 
     return _report(plan, result, result.document(), experiment_page(result), printer)
 
 
 def report_hunt(plan: HuntPlan, result: HuntResult, printer: Printer) -> CommandResult:
-    from confman_tui.presentation.building.hunt_page import hunt_page
-    from confman_tui.storage.files.hunt_json import hunt_document
+    from confman_tui.hunt.json_file import hunt_document
+    from confman_tui.hunt.page import hunt_page
 
     return _report(plan, result, hunt_document(result), hunt_page(result), printer)
 
@@ -418,12 +418,14 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
             lines.print_summary(summary_json_line(session))
 
     def output(session: Session) -> CommandOutput | None:
+        from confman_tui.presentation.building.saved import ended_watch_page
+
         assert isinstance(session, WatchSession)
         if lines is not None:
             lines.wait_until_printed()
-        if lines is not None or session.final_page is None:
+        if lines is not None or session.outcome is None:
             return None
-        pages = led_by_verdict(session.result, [session.final_page])
+        pages = led_by_verdict(session.result, [ended_watch_page(session.outcome)])
         if not settings.verbose:
             pages = [page.brief("") for page in pages]
         return CommandOutput.of_pages(dict, lambda: pages, verbose=True)

@@ -7,7 +7,8 @@ from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.headless import Printer
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
+from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.session.events import (
     FactObserved,
     FaultCaused,
@@ -22,7 +23,6 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.result_samples import START, result, sample
 

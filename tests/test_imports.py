@@ -63,7 +63,7 @@ def test_a_headless_run_imports_no_tui_library_and_leaves_locust_for_later():
     modules = modules_after("import confman_tui.cli, confman_tui.headless")
     assert "session.opening" in modules
     libraries = {"textual", "plotext", "locust", "gevent", "jinja2", "httpcore"}
-    of_other_commands = {"session.hunt.runner", "session.experiment.plan", "session.running.drill"}
+    of_other_commands = {"hunt.search.runner", "ab.plan", "session.running.drill"}
     of_child_processes = {"observer.service", "observer.node_reader"}
     assert modules & (libraries | of_other_commands | of_child_processes) == set()
 
@@ -81,7 +81,7 @@ def test_status_imports_nothing_about_load_elections_and_saved_runs():
     [
         ("__main__", "core.signals", {"cli", "settings", "dataclasses", "click"}),
         (
-            "presentation.commands.compare",
+            "commands.compare",
             "results.model",
             {"httpx", "asyncio", "psutil", "session"},
         ),

@@ -6,7 +6,7 @@
 import pytest
 
 from confman_tui.cluster.states import FactKind, NodeState
-from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.measurement.failure_causes import Cause
 from tests.support.reference import fields, flags, samples
 from tests.support.reference.blocks import MANUAL, blocks_of
 

@@ -8,7 +8,7 @@ import pytest
 from confman_tui.cli import main
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
 from confman_tui.presentation.tables.terminal import Terminal
-from confman_tui.session.watch.status import status_text
+from confman_tui.printing.status import status_text
 from tests.support.compared_runs import in_turn, keep, result_of_seed
 
 ESCAPE = re.compile(r"\x1b\[[\d;]*m")

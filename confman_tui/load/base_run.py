@@ -12,9 +12,9 @@ from gevent.event import Event
 from confman_tui.core.clock import now
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.load.locust_support.locust_csv import CsvFiles
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
 
 TICK_S = 0.05
 """The period of the timer that measures the event-loop lag and detects stalled requests."""

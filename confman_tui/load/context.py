@@ -32,9 +32,6 @@ from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_
 from confman_tui.load.operations.value_check import ValueCheck
 from confman_tui.load.rerouting import PendingConnections
 from confman_tui.load.routing import Balancer
-from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.load.transport.client_pool import ClientPool
@@ -43,6 +40,9 @@ from confman_tui.load.transport.http_client import Http1Client, RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.user_numbers import UserNumbers
+from confman_tui.measurement.failure_causes import SAVED_CAUSE_TEXT
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.window import MeasuredWindow
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import quote_input
 from confman_tui.settings.workload import OperationKind, Workload

@@ -21,11 +21,11 @@ from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.core.supervision import reporting_unexpected, start_thread
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_support.locust_setup import LogCapture, LogStream, prepare_locust
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import EngineHealth, SecondSample
 
 if TYPE_CHECKING:
     from confman_tui.load.locustfiles.protocol import LocustfileLoaded

@@ -27,7 +27,6 @@ from confman_tui.load.operations.mix import PreparedRequest
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.rerouting import Rerouted
 from confman_tui.load.routing import CONNECT_PATIENCE_S, NO_RESPONSE_CAUSES
-from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.targets import Targets
 from confman_tui.load.transport import failures
 from confman_tui.load.transport.client_pool import ClientPool
@@ -35,6 +34,7 @@ from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
 from confman_tui.load.transport.node_socket import ClientOptions
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.systems.interface import HttpRequest, Meaning, Outcome
 from confman_tui.systems.refusals import outcome_of
 

@@ -32,12 +32,12 @@ from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.standstills import StandstillWatch
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.open_files import raise_open_file_limit
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import LOCUST_ROWS, RunPlan
-from confman_tui.load.run_model.sample import EngineHealth, SecondSample
-from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import LOCUST_ROWS, RunPlan
+from confman_tui.measurement.sample import EngineHealth, SecondSample
+from confman_tui.measurement.window import MeasuredWindow
 from confman_tui.settings.workload import OperationKind
 
 STOP_GRACE_S = 0.5

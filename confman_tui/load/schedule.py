@@ -20,8 +20,8 @@ import gevent
 from gevent.hub import Waiter
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.load.run_model.window import TIME_TOLERANCE_S
 from confman_tui.load.timer import HubTimer, make_timer
+from confman_tui.measurement.window import TIME_TOLERANCE_S
 
 BACKLOG_GRACE_S = 0.01
 """A request that has been due for less than this long is about to begin, and does not count as backlog."""

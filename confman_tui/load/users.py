@@ -35,17 +35,17 @@ from confman_tui.core.supervision import report_if_bug
 from confman_tui.load import context
 from confman_tui.load.context import RunContext
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender
 from confman_tui.load.rerouting import TARGET_CHECK_EVERY_S
-from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
-from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
 from confman_tui.load.user_options import apply_plan, client_options, failing_the_request
+from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.failure_rows import shown_error_text
+from confman_tui.measurement.plan import LOCUST_ROWS
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems.plugins.guard import PluginCallError

@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 from confman_tui.core.errors import EXIT_OK, EXIT_USAGE, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
-from confman_tui.load.metrics.failure_rows import texts_of_cause
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.failure_rows import texts_of_cause
+from confman_tui.measurement.outcome import RunOutcome
 
 RATE_LIMIT_CHECK: Final = "rate limit"
 

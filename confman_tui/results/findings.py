@@ -21,7 +21,7 @@ from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
 from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, parts_of_all
 from confman_tui.results.model import DrillEnded, ScenarioResult

@@ -7,7 +7,7 @@ from functools import lru_cache
 
 import msgspec
 
-from confman_tui.load.metrics.histogram import decode_buckets
+from confman_tui.measurement.histogram import decode_buckets
 
 _MAX_ENCODED_HISTOGRAM_CHARS = 400_000
 

@@ -10,8 +10,8 @@ from typing import Self
 import msgspec
 
 from confman_tui.core.percentiles import ShownPercentiles
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SLICES_PER_S, SecondSample, Slice
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import SLICES_PER_S, SecondSample, Slice
 
 
 @dataclass(frozen=True, slots=True)

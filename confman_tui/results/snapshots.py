@@ -11,7 +11,7 @@ from typing import NamedTuple
 import msgspec
 
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind, LoggedEvent
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 
 MAX_SAVED_SNAPSHOTS = 2_000
 

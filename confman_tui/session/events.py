@@ -16,8 +16,8 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.elections.events import LoggedEvent, NewMessage, UnusualLine
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome

@@ -25,8 +25,8 @@ from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
+from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
@@ -121,9 +121,9 @@ class SessionThread:
         return self._session.result if self._session is not None else CommandResult()
 
     @property
-    def watch_page(self) -> ResultPage | None:
+    def watch_outcome(self) -> WatchOutcome | None:
         """The result of a watch that has been closed; None in any other session."""
-        return self._session.final_page if isinstance(self._session, WatchSession) else None
+        return self._session.outcome if isinstance(self._session, WatchSession) else None
 
     def discard_empty_watch(self) -> bool:
         """Delete the saved run of an ended watch to which no node ever responded; return whether this was one."""

@@ -16,8 +16,8 @@ from textual.dom import DOMNode
 from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
+from confman_tui.printing import event_text
 from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (
     ConfirmationNeeded,

@@ -6,8 +6,8 @@ from __future__ import annotations
 from functools import partial
 
 from confman_tui import headless
+from confman_tui.printing.event_printer import Printer
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.event_printer import Printer
 from confman_tui.session.session_thread import SessionCommand, SessionThread
 from confman_tui.settings import ResolvedSettings, Settings
 from confman_tui.settings.command_table import DRILL

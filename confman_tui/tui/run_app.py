@@ -14,9 +14,9 @@ from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import print_last_line, try_print
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.headline import badge_of
-from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.session_thread import JOIN_TIMEOUT_S, SessionThread
@@ -49,7 +49,7 @@ def run_session(
     has_answer = result.parts or any(reason.finding != INTERRUPTION for reason in verdict.reasons)
 
     def print_result() -> None:
-        print_summary(app, result, session.watch_page, earlier_runs)
+        print_summary(app, result, session.watch_outcome, earlier_runs)
         print_command_result()
         _print_how_the_session_ended(app, session, has_ended=has_ended)
         if not has_ended:
@@ -163,17 +163,17 @@ def run_and_report(app: ConfmanApp) -> None:
 
 
 def print_summary(
-    app: ConfmanApp, result: CommandResult, watch_page: ResultPage | None = None, earlier_runs: int = 0
+    app: ConfmanApp, result: CommandResult, watch_outcome: WatchOutcome | None = None, earlier_runs: int = 0
 ) -> None:
-    """Print the result of a session that has ended, and what went wrong in ending it. ``watch_page`` is the result of
+    """Print the result of a session that has ended, and what went wrong in ending it. ``watch_outcome`` is that of
     a watch that was closed in order."""
     summarized = CommandResult()
     if app.state.command:
         app.shutdown_problems.clear()  # the command prints them, and its result
-    elif summary := app.summary(result, watch_page, earlier_runs):
+    elif summary := app.summary(result, watch_outcome, earlier_runs):
         try_print(summary)
         summarized = result
-    if message := app.exit_message(summarized, has_verdict=watch_page is not None):
+    if message := app.exit_message(summarized, has_verdict=watch_outcome is not None):
         try_print(f"confman-tui: {message}")
     if app.skipped_cleanup:
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")

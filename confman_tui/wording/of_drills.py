@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
-from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.statements import (
     DowntimeNearLimit,

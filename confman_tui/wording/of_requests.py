@@ -10,8 +10,8 @@ from confman_tui.checks.failed_requests import UnexplainedFailures
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted
-from confman_tui.load.metrics.failure_rows import shown_error_text
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
+from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
+from confman_tui.measurement.failure_rows import shown_error_text
 from confman_tui.results.client_findings import (
     RefusedRequests,
     RequestsDenied,

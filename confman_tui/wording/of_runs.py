@@ -7,7 +7,7 @@ from dataclasses import replace
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.machine.cpu_use import CpuUse
-from confman_tui.load.metrics.bottleneck import REMEDIES
+from confman_tui.measurement.bottleneck import REMEDIES
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.reasons.statements import (
     GeneratorWasLimit,

@@ -12,7 +12,7 @@ from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, Trend
 from confman_tui.results.reasons.statements import GeneratorWasLimit, NodeLost, ResultsInvalid

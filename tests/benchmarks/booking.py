@@ -107,7 +107,7 @@ def cost(pairs: int, writes: int = 200_000) -> None:
 def engine_runs(options: argparse.Namespace) -> paired.Ratio:
     """Return the writes per second of the load engine with recording, relative to none."""
     from confman_tui.load.engine import Engine
-    from confman_tui.load.run_model.plan import RunPlan
+    from confman_tui.measurement.plan import RunPlan
     from confman_tui.settings.scenarios import Target
     from tests.support.confman_server import Server
 

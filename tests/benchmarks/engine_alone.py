@@ -14,9 +14,9 @@ from pathlib import Path
 
 from confman_tui.load.engine import Engine
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
 from confman_tui.workloads.data.key_registry import read_registry

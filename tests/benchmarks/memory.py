@@ -132,8 +132,8 @@ class FedEngine:
         from dataclasses import replace
 
         from confman_tui.load import users
-        from confman_tui.load.run_model.failure_causes import Cause
         from confman_tui.load.transport import failures
+        from confman_tui.measurement.failure_causes import Cause
 
         clock, begun = self._clock, self._clock.now
         fire, files, shared, recorder, totals = self._record(plan, history)
@@ -210,7 +210,7 @@ class MadeUp:
 
 def run_plan(kind: str, seconds: int) -> Any:
     """The hour's plan."""
-    from confman_tui.load.run_model.plan import RunPlan
+    from confman_tui.measurement.plan import RunPlan
     from confman_tui.settings.payload_kinds import PayloadKind
     from confman_tui.settings.scenarios import Target
 
@@ -232,7 +232,7 @@ def run_plan(kind: str, seconds: int) -> Any:
 def watch_of(cluster: Any) -> Callable[[float, bool], None]:
     """What the session does with the monitor within a second (False) and at its end (True)."""
     from confman_tui.cluster.states import Poll, PollKind
-    from confman_tui.load.metrics.saturation import GeneratorSample
+    from confman_tui.measurement.saturation import GeneratorSample
 
     def each_second(at: float, whole: bool) -> None:
         cluster.monitor.drain_writes()

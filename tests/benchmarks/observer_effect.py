@@ -43,7 +43,7 @@ from typing import Any
 
 import psutil
 
-from confman_tui.load.metrics.histogram import decode
+from confman_tui.measurement.histogram import decode
 from tests.benchmarks import paired
 from tests.benchmarks.terminal import SIZE, WIDE, in_terminal, leave, wait
 from tests.support.confman_server import KEY, Server

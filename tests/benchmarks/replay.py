@@ -20,7 +20,7 @@ from pathlib import Path
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.load.metrics.saturation import GeneratorSample
+from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (

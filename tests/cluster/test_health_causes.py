@@ -4,7 +4,7 @@ from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.findings.of_cluster import ReadsFail
 from confman_tui.cluster.health.findings.of_members import MemberDown, MemberStalled, SlowFsync
 from confman_tui.cluster.health.model import ClusterHealth, Severity
-from confman_tui.session.watch.status import status_text
+from confman_tui.printing.status import status_text
 
 TOKEN = "Give a token."
 

@@ -3,6 +3,8 @@
 import pytest
 
 from confman_tui import docs
+from confman_tui.ab.answer import AnswerKind
+from confman_tui.ab.words import _SHORT_ANSWERS
 from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.cluster.health.model import Health, Problem, Role, Severity
 from confman_tui.cluster.states import STATE_TEXT
@@ -14,22 +16,20 @@ from confman_tui.elections.record.phases import ElectionPhaseKind
 from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Breach
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, SAVED_CAUSE_TEXT, Cause
+from confman_tui.hunt.model import ViolationKind
+from confman_tui.hunt.words import kind_label
+from confman_tui.measurement.failure_causes import CAUSE_TEXT, SAVED_CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.election_lanes import LaneState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.presentation.tables.health_tables import _FAILED_SIGNALS
 from confman_tui.results.capacity import TrialOutcome
-from confman_tui.results.comparison.experiment_answer import AnswerKind
-from confman_tui.results.comparison.experiment_model import Disturbance
-from confman_tui.results.comparison.experiment_text import _SHORT_ANSWERS
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import ThresholdState
+from confman_tui.results.pauses import Disturbance
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.workload import OperationKind
-from confman_tui.wording.of_hunts import kind_label
 from tests.support import shown_words
 
 WORDS = {

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.presentation.commands.run_listing import run_details_json, run_details_text
+from confman_tui.commands.run_listing import run_details_json, run_details_text
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.scoreboard import Outcome, saved_recordings, table
 

@@ -20,9 +20,9 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import users
 from confman_tui.load.context import context_of
 from confman_tui.load.engine import Engine, EngineBusyError, EngineClosedError
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings.scenarios import ReadRouting, Target
 from tests.support.confman_server import Server
 from tests.support.load_agreement import check_bookings, check_locust_files, check_totals, rows

@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.metrics.saturation import GeneratorBoundDetector
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorBoundDetector
 from confman_tui.settings.scenarios import Target
 from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.hostile_servers import Asked, HostileServer, drip, endless, honest, http

@@ -8,9 +8,9 @@ from confman_tui.core.clock import now
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.load.metrics.second_counts import NO_NODE
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.sample import UNKNOWN_NODE
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.master_side.merge import SecondsMerger
+from confman_tui.measurement.sample import UNKNOWN_NODE
 from tests.support.load_runs import plan, run, second_of
 from tests.support.screen_story import NODES
 

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.metrics.histogram import decode
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.histogram import decode
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings.scenarios import Target
 from tests.support.load_runs import KEYS, Book, plan, run, wait_until
 from tests.support.waiting import DEADLINE_S

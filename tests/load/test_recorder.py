@@ -12,14 +12,14 @@ from hypothesis import strategies as st
 
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.context import RunContext
-from confman_tui.load.metrics.histogram import LatencyCounts, decode, encode, percentiles_us
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import OPENING_S, RunTotals
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.histogram import LatencyCounts, decode, encode, percentiles_us
+from confman_tui.measurement.sample import SecondSample
 from tests.support.load_runs import plan, second_of
 
 NODES = ("http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3")

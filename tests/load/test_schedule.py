@@ -8,9 +8,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.core.clock import now
-from confman_tui.load.run_model.open_loop_users import MAX_DEFAULT_USERS, default_open_loop_users
 from confman_tui.load.schedule import BACKLOG_GRACE_S, Schedule
 from confman_tui.load.timer import GeventTimer, TimerfdTimer, make_timer
+from confman_tui.measurement.open_loop_users import MAX_DEFAULT_USERS, default_open_loop_users
 from tests.support.waiting import DEADLINE_S
 
 EPOCH = 1_790_000_000.0

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.graphs.of_latency import compared_percentiles_graph

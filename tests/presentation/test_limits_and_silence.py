@@ -8,13 +8,13 @@ from confman_tui.cluster.health.model import ClusterHealth, Problem
 from confman_tui.core.errors import Bottleneck
 from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis
 from confman_tui.elections.election import ElectionCause
-from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.run_pages import scenarios_page
+from confman_tui.printing.status import status_text
 from confman_tui.results.timeline.cluster_events import HealthChanged
 from confman_tui.results.timeline.incident_text import election_cause_text, outage_text
 from confman_tui.results.timeline.run_timeline import outages_from_elections
-from confman_tui.session.watch.status import status_text
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.storage.runs.early_health import EarlyFinding, with_timeouts_marked
 from tests.support import result_samples

@@ -8,21 +8,23 @@ from pathlib import Path
 import pytest
 
 from confman_tui import docs
+from confman_tui.ab.json_file import saved_experiment
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.result import ExperimentResult
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.commands.results_only import load
 from confman_tui.core import errors
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.saturation import GeneratorBound
+from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page
-from confman_tui.presentation.commands.results_only import load
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import DrillEnded, DrillRound, SeriesKind, ThresholdOutcome, ThresholdState, Trend, Unit
 from confman_tui.results.verdict import label_of, verdict_of
@@ -116,7 +118,7 @@ def stored_pages(tmp_path_factory):
         store = RunStore(shutil.copytree(folder, tmp_path_factory.mktemp("stored") / folder.name))
         for manifest in store.runs():
             run = StoredRun(manifest, store.folder / manifest.id)
-            experiment = run.experiment()
+            experiment = saved_experiment(run)
             pages[folder.name, run.id] = (
                 experiment_page(ExperimentResult(experiment))
                 if experiment

@@ -9,8 +9,8 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_DATA_LOSS, Bottleneck, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model.failure_causes import Cause, ServerReply
+from confman_tui.measurement.failure_causes import Cause, ServerReply
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.html.rendering import render_html

@@ -13,11 +13,12 @@ from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model.outcome import OpeningSeconds
+from confman_tui.measurement.outcome import OpeningSeconds
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.advice import advice_for_run, kind_and_advice
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables import result_notes, run_tables
+from confman_tui.printing.event_text import log_line_of
 from confman_tui.results.client_findings import RequestsThrottled
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import Trend
@@ -26,7 +27,6 @@ from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNot
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.event_text import log_line_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.result_samples import NODES, START, election, outcome, result

@@ -14,7 +14,7 @@ from confman_tui.faults.statements import DownAgain
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
 from confman_tui.presentation.renderers.plain_text import head_lines
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of

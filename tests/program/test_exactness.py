@@ -11,7 +11,7 @@ import pytest
 
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.core.text.numbers import milliseconds
-from confman_tui.load.metrics.histogram import decode
+from confman_tui.measurement.histogram import decode
 from tests.support.confman_server import Server
 from tests.support.program import run
 

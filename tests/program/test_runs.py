@@ -11,8 +11,8 @@ import pytest
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
-from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
-from confman_tui.presentation.commands.saved_runs import run_runs
+from confman_tui.commands.saved_runs import run_runs
+from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import SampleRecorded

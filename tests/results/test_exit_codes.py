@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, ExitReason, exit_code_of
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import DrillEnded
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding

@@ -4,9 +4,9 @@ import pytest
 
 from confman_tui.checks.reads import finding as reads
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.commands.report_files import report_text
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.commands.report_files import report_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.wording.finding_text import finding_text

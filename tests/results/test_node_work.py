@@ -7,7 +7,7 @@ import pytest
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind, LoggedEvent, RaftLibrary
-from confman_tui.load.run_model.outcome import OpeningSeconds
+from confman_tui.measurement.outcome import OpeningSeconds
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.node_work import snapshots_table
 from confman_tui.results.disruptions import RunFault

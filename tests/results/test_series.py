@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.commands.results_only import results_only
 from confman_tui.core.errors import UsageError
-from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.tables.series_table import text_bar
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import insignificant_change_lines, series_headline_texts, step_value_text

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.commands.run_listing import run_details_json
 from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent, RaftLibrary
-from confman_tui.presentation.commands.run_listing import run_details_json
 from confman_tui.session.events import (
     ElectionAdvanced,
     ElectionEventsAdded,

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from confman_tui.presentation.commands.check import run_check
+from confman_tui.commands.check import run_check
 from confman_tui.settings import resolve
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.ui_state import UiState

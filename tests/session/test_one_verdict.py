@@ -16,21 +16,21 @@ from xml.etree import ElementTree
 
 import pytest
 
+from confman_tui.ab.result import ExperimentResult
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.commands.report_files import HTML, JUNIT, MARKDOWN, render_pages, report_text
+from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core import errors
 from confman_tui.core.errors import EXIT_CODES, ExitReason, Reason
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.building.saved import saved_page
-from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, render_pages, report_text
-from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.command import CommandResult
-from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.model import DrillEnded, RunSeries, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.reasons.statements import RejectedWritesUnread

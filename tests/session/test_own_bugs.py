@@ -11,7 +11,7 @@ from confman_tui.core import event_loop
 from confman_tui.core.errors import EXIT_CRASH
 from confman_tui.core.supervision import report_unexpected
 from confman_tui.session.events import FaultCaused, ScenarioStarted
-from confman_tui.session.experiment.fresh_run import FreshRun
+from confman_tui.session.fresh_cluster.fresh_run import FreshRun
 from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import Whole

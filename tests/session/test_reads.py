@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.commands.results_only import results_only
 from tests.support.lying_servers import Whole
 from tests.support.simulation.session import run_command
 

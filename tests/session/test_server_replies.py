@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
+from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.secret import remember
-from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
-from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.presentation.renderers.markdown import escape_markdown
 from confman_tui.settings import resolve
 from confman_tui.storage.runs.run_store import LATEST, RunStore

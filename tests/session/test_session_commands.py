@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.commands.results_only import results_only
 from confman_tui.core.errors import EXIT_INCONCLUSIVE
-from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.session import session_thread
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (

@@ -8,9 +8,9 @@ import pytest
 
 from confman_tui.cluster.health.model import Health, Problem
 from confman_tui.cluster.node_logs import LoggedError
+from confman_tui.commands.report_files import MARKDOWN, report_text
 from confman_tui.core.node_log import LogLevel
 from confman_tui.observer.reader_messages import NodeReading, ReaderCommand
-from confman_tui.presentation.commands.report_files import MARKDOWN, report_text
 from confman_tui.session.events import HealthChanged, ScenarioStarted
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from tests.support.session_events import RecordedEvents

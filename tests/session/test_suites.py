@@ -10,13 +10,13 @@ from msgspec import structs
 
 from confman_tui import cli
 from confman_tui.cluster.injected_fault import BY_USER
-from confman_tui.core.errors import EXIT_DATA_LOSS
-from confman_tui.presentation.building.session_page import session_page
-from confman_tui.presentation.commands.compared_suites import (
+from confman_tui.commands.compared_suites import (
     NoComparableRunError,
     compare_with_previous_suite,
     overview_of_last_suite,
 )
+from confman_tui.core.errors import EXIT_DATA_LOSS
+from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.tables.terminal import PLAIN
 from confman_tui.results.comparison.model import ComparisonVerdict
@@ -296,7 +296,7 @@ async def test_a_headless_suite_begins_with_its_comparison_only_on_a_terminal(mo
         cluster.begin_anew(None)
         in_pipe = (await run_command(flags, cluster)).stdout
         cluster.begin_anew(None)
-        monkeypatch.setattr("confman_tui.session.line_printer.terminal_of", lambda stream: PLAIN)
+        monkeypatch.setattr("confman_tui.printing.line_printer.terminal_of", lambda stream: PLAIN)
         on_terminal = (await run_command(flags, cluster)).stdout
     assert in_pipe.startswith("passed")
     assert in_pipe.count("\nread-1u ") == 1

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.commands.report_files import HTML, MARKDOWN, report_text
 from confman_tui.core.errors import UsageError
-from confman_tui.presentation.commands.report_files import HTML, MARKDOWN, report_text
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError
 from confman_tui.results.verdict import State, verdict_of

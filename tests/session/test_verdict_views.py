@@ -9,7 +9,7 @@ import pytest
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdOutcome, ThresholdState, Unit

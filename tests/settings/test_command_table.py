@@ -15,7 +15,7 @@ DISPATCHERS = {
     "headless.py",
     "api/command_runner.py",
     "tui/live_command.py",
-    "session/experiment/fresh_run.py",
+    "session/fresh_cluster/fresh_run.py",
 }
 """The modules that choose the function that runs a command."""
 

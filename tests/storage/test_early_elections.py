@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.presentation.commands.run_listing import run_details_json
+from confman_tui.commands.run_listing import run_details_json
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured
 from confman_tui.storage.runs.run_store import RunStore

@@ -5,21 +5,22 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.ab.json_file import saved_experiment
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.commands.check import run_check
 from confman_tui.core.errors import Reason
-from confman_tui.load.metrics.generator_use import GAUGES, MeanAndMax
+from confman_tui.hunt.json_file import hunt_document, saved_hunt
+from confman_tui.hunt.page import hunt_page
+from confman_tui.hunt.result import HuntResult
+from confman_tui.measurement.generator_use import GAUGES, MeanAndMax
 from confman_tui.presentation.building.command_pages import command_pages
-from confman_tui.presentation.building.comparisons import experiment_page
-from confman_tui.presentation.building.hunt_page import hunt_page
-from confman_tui.presentation.building.saved import saved_page
-from confman_tui.presentation.commands.check import run_check
+from confman_tui.presentation.building.saved import ended_watch_page, saved_page
 from confman_tui.results.command import CommandResult, saved_id_of_part
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
-from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import read_series, save_series, series_document
 from confman_tui.storage.files.summary import read_summary, save_result
@@ -104,14 +105,14 @@ def in_all_forms(result):
 async def test_the_result_of_a_hunt():
     async with SimulatedCluster() as cluster:
         live = await simulated_runner("--pattern isolated-leader --pattern power-cuts", cluster).run()
-    saved = HuntResult(RunStore(Path("results")).find("latest").hunt())
+    saved = HuntResult(saved_hunt(RunStore(Path("results")).find("latest")))
     assert_same(*([result.hunt, hunt_document(result), hunt_page(result)] for result in (live, saved)))
 
 
 def test_the_result_of_an_experiment(tmp_path):
     live = ExperimentResult(experiment_of(drifting_pairs(6, 1.5), run_id="the-experiment"))
     keep_experiment(tmp_path, live.experiment)
-    saved = ExperimentResult(RunStore(tmp_path).find("latest").experiment())
+    saved = ExperimentResult(saved_experiment(RunStore(tmp_path).find("latest")))
     assert_same(*([result.experiment, result.document(), experiment_page(result)] for result in (live, saved)))
 
 
@@ -121,10 +122,10 @@ async def test_a_saved_watch_has_the_same_verdict_and_advice():
         cluster.later(4, lambda: cluster.apply(FaultKind.KILL, cluster.urls[0]))
         session = (await run_command("watch --for 12s --threshold elections.count<1", cluster)).session
     saved = load_with_earlier_repeats(RunStore(Path("results")).find("latest"))
-    assert session.final_page.remarks
+    assert ended_watch_page(session.outcome).remarks
     assert_same(session.result.parts[0].verdict, saved.verdict)
-    assert_same(session.final_page.remarks, saved_page(saved).remarks)
-    assert_same(session.final_page.head, saved_page(saved).head)
+    assert_same(ended_watch_page(session.outcome).remarks, saved_page(saved).remarks)
+    assert_same(ended_watch_page(session.outcome).head, saved_page(saved).head)
 
 
 @pytest.mark.usefixtures("simulation")

@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session import events
 from confman_tui.settings.faults.kinds import FaultKind

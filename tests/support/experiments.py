@@ -3,12 +3,12 @@
 import json
 from pathlib import Path
 
-from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.ab.model import Experiment, ExperimentSample, MeasuredLoad, Measurement
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.plan import plan_experiment
+from confman_tui.ab.result import ExperimentResult
 from confman_tui.presentation.renderers.plain_text import render_text
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample, MeasuredLoad, Measurement
 from confman_tui.results.manifest import ManifestMetrics
-from confman_tui.session.experiment.plan import plan_experiment
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.storage.files.formats import write_json

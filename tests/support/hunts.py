@@ -5,11 +5,11 @@ import shlex
 from msgspec.structs import replace
 
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
-from confman_tui.results.hunt.result import HuntResult
-from confman_tui.session.hunt.plan import plan_hunt
-from confman_tui.session.hunt.runner import HuntRunner
-from confman_tui.session.hunt.saving import HuntFolder
+from confman_tui.hunt.model import Happening, HuntTrial, Violation, ViolationKind
+from confman_tui.hunt.result import HuntResult
+from confman_tui.hunt.search.plan import plan_hunt
+from confman_tui.hunt.search.runner import HuntRunner
+from confman_tui.hunt.search.saving import HuntFolder
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse

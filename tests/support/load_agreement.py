@@ -8,9 +8,9 @@ from itertools import pairwise
 from pathlib import Path
 
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
-from confman_tui.load.metrics.histogram import decode
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.histogram import decode
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.sample import SecondSample
 from tests.support.confman_server import Server
 from tests.support.load_runs import Book
 

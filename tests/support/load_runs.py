@@ -12,9 +12,9 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
 from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings.scenarios import ReadRouting, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from tests.support.keys import ADMIN

@@ -14,8 +14,8 @@ import pytest
 
 from confman_tui.load.engine import Engine
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
 from tests.support.load_runs import plan

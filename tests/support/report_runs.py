@@ -13,11 +13,11 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.elections.election import Election
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import NodeOutcome
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.measurement.histogram import LatencyCounts, encode, percentiles_us
+from confman_tui.measurement.outcome import NodeOutcome
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incident_text import fault_text
 from confman_tui.settings.faults.kinds import FaultKind

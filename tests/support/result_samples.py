@@ -12,9 +12,9 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import NodeOutcome, OpeningSeconds, RunOutcome
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.outcome import NodeOutcome, OpeningSeconds, RunOutcome
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics import repeats
 from confman_tui.results.timeline.run_timeline import outages_from_elections

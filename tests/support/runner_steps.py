@@ -2,11 +2,11 @@
 
 from msgspec.structs import replace
 
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.ab.runner import ExperimentProgress
+from confman_tui.hunt.result import HuntResult
+from confman_tui.hunt.search.runner import HuntProgress
 from confman_tui.results.command import CommandResult
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.hunt.result import HuntResult
-from confman_tui.session.experiment.runner import ExperimentProgress
-from confman_tui.session.hunt.runner import HuntProgress
 
 
 def begin_trial(follower, hunt, number):

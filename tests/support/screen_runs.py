@@ -11,7 +11,7 @@ from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.load.metrics.histogram import encode
+from confman_tui.measurement.histogram import encode
 from confman_tui.results.manifest import (
     ClusterInfo,
     Machine,

@@ -1,8 +1,8 @@
 """Runs of a suite with a given speed and conditions, each as its manifest and its result."""
 
 from confman_tui.core.machine.cpu_use import CpuUse
-from confman_tui.load.metrics.generator_use import GeneratorUse
-from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.generator_use import GeneratorUse
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.statistics.repeats import repeated
 from tests.support.compared_runs import manifest

@@ -9,9 +9,9 @@ from pathlib import Path
 from unittest.mock import patch
 from xml.etree import ElementTree
 
+from confman_tui.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
+from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.errors import Bottleneck
-from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
-from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.verdict import label_of
 from confman_tui.settings import resolve
 from confman_tui.storage.runs.run_store import LATEST, RunStore

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.session.events import (
     GeneratorLimitReached,
     GeneratorWatched,

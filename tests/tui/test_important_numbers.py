@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind, NodeState
-from confman_tui.load.run_model.sample import UNKNOWN_NODE, NodeSample
+from confman_tui.measurement.sample import UNKNOWN_NODE, NodeSample
 from confman_tui.session import events
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.tui.colours import ThemeStyles

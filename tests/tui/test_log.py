@@ -1,5 +1,5 @@
 """The event log's order: by time, whenever a line comes. Their words are tested beside
-`confman_tui.session.event_text`."""
+`confman_tui.printing.event_text`."""
 
 from dataclasses import replace
 

@@ -7,7 +7,7 @@ import pytest
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind, NodeState
-from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.session import events
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.charts.palette import faint_colors, role_colors

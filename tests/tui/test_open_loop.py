@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.core.text import numbers
-from confman_tui.load.run_model.outcome import UncorrectedLatencies
+from confman_tui.measurement.outcome import UncorrectedLatencies
 from confman_tui.results.model import RateChange
 from confman_tui.session.events import (
     Phase,

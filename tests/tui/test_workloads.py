@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.run_model.sample import OperationSample
+from confman_tui.measurement.sample import OperationSample
 from confman_tui.session.events import Phase, PhaseChanged, SampleRecorded, ScenarioStarted
 from confman_tui.settings.workload import OperationKind
 from confman_tui.settings.workload_file import load_workload

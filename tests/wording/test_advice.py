@@ -10,7 +10,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.faults.statements import DownAgain, FaultCutShort, RecoveredTooLate, ReturnedEarly
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.load.run_model.outcome import TaskError
+from confman_tui.measurement.outcome import TaskError
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.reasons.statements import (
     DowntimeOverLimit,

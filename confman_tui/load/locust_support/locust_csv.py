@@ -15,7 +15,7 @@ from locust.stats import PERCENTILES_TO_REPORT, StatsCSVFileWriter
 from confman_tui.core.clock import now
 from confman_tui.core.machine.processes import exists
 from confman_tui.load.locust_support.stats_history import StatsHistory
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 
 SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.csv")
 

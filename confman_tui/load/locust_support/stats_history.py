@@ -13,8 +13,8 @@ from typing import Any
 from locust.stats import calculate_response_time_percentile, get_readable_percentiles
 
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.run_model.plan import LOCUST_ROWS
-from confman_tui.load.run_model.sample import OperationSample, SecondSample
+from confman_tui.measurement.plan import LOCUST_ROWS
+from confman_tui.measurement.sample import OperationSample, SecondSample
 
 _MIN_RATE_INTERVAL_S = 0.5
 """A shorter sample, as at the end of a run, is counted together with the previous one."""

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from math import ceil
 
 from confman_tui.load.locustfiles.hosts import on_node, without_credentials
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 
 _LONG_FLAGS = {"-H": "--host", "-u": "--users", "-r": "--spawn-rate", "-t": "--run-time"}
 _FLAGS = (*_LONG_FLAGS, *_LONG_FLAGS.values(), "--processes")

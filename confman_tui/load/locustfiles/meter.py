@@ -22,13 +22,13 @@ from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
-from confman_tui.load.run_model.failure_causes import REFUSAL_CAUSES, Cause
-from confman_tui.load.run_model.sample import UNKNOWN_NODE as UNKNOWN_NODE
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Targets
 from confman_tui.load.transport.failures import ErrorReply, RequestFailure, failure_from_error
 from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.workers.protocol.messages import sanitize_text
+from confman_tui.measurement.failure_causes import REFUSAL_CAUSES, Cause
+from confman_tui.measurement.sample import UNKNOWN_NODE as UNKNOWN_NODE
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.systems.interface import HttpRequest, Refusal, System
 from confman_tui.systems.request_kinds import READ_TYPES, WRITE_TYPES, IsRead

@@ -11,7 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles.argv import LocustArgv
 from confman_tui.load.locustfiles.hosts import on_node
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 
 _OVERRIDDEN_FLAGS = {
     "num_users": "--users",

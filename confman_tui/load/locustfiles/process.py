@@ -25,10 +25,10 @@ from confman_tui.core.secret import hide, remember
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.core.tiers import TIERS, namespaces_of
 from confman_tui.load.locustfiles import protocol
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.workers.clock_offset import clock_anchor
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.load.workers.protocol.messages import sanitize_own_text, sanitize_text
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings import Settings
 from confman_tui.workloads.data.key_registry import write_registry
 

@@ -12,9 +12,9 @@ from msgspec import Struct
 from confman_tui.core.secret import decode_secret, encode_secret
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.second_counts import SecondCounts
-from confman_tui.load.run_model.outcome import TaskError
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets, UseUsers
+from confman_tui.measurement.outcome import TaskError
+from confman_tui.measurement.plan import RunPlan
 
 MASTER_INDEX = -1
 """The index of the process that runs Locust's master, which several workers get."""

@@ -28,12 +28,12 @@ from confman_tui.load.locustfiles.protocol import (
     UsersStopping,
 )
 from confman_tui.load.metrics.load_end import LoadEnd
-from confman_tui.load.run_model.outcome import RunOutcome, TaskError
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.merge import SampleEmitter
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets, UseUsers
+from confman_tui.measurement.outcome import RunOutcome, TaskError
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import EngineHealth, SecondSample
 
 STOP_TIMEOUT_S = 4.0
 """A worker that has not begun to stop its users this long after the run's end is killed."""

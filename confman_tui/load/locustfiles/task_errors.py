@@ -15,8 +15,8 @@ from locust.exception import StopTest, StopUser
 
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles.loader import is_library_file
-from confman_tui.load.run_model.outcome import TaskError
 from confman_tui.load.workers.protocol.messages import sanitize_own_text
+from confman_tui.measurement.outcome import TaskError
 
 MAX_TRACEBACKS, MAX_FRAMES = 10, 10
 """Limits on distinct tracebacks, and on the stack frames of one traceback."""

@@ -21,9 +21,9 @@ from collections.abc import Iterable, Mapping
 from math import sqrt
 from typing import Generic, NamedTuple, TypeVar
 
-from confman_tui.load.metrics.histogram import LatencyCounts
 from confman_tui.load.metrics.second_counts import SLICE_MS, TIMED_ARRIVALS_MS, OperationCounts
-from confman_tui.load.run_model.window import WindowTimes
+from confman_tui.measurement.histogram import LatencyCounts
+from confman_tui.measurement.window import WindowTimes
 
 
 class _Tolerance(NamedTuple):

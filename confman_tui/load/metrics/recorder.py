@@ -24,14 +24,14 @@ from confman_tui.load.metrics.second_counts import (
     SliceCounts,
     add_counts,
 )
-from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.metrics.stalls import StallMeter, oldest_s
-from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
-from confman_tui.load.run_model.plan import LOCUST_ROWS
-from confman_tui.load.run_model.sample import MIN_WAITING_S, SLICES_PER_S
-from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.measurement.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
+from confman_tui.measurement.plan import LOCUST_ROWS
+from confman_tui.measurement.sample import MIN_WAITING_S, SLICES_PER_S
+from confman_tui.measurement.server_replies import ReplyCollector
+from confman_tui.measurement.window import MeasuredWindow
 from confman_tui.settings.workload import READ_KINDS
 
 _KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}

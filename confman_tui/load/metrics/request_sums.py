@@ -7,10 +7,10 @@ from collections.abc import Collection, Mapping
 
 from confman_tui.core.percentiles import MedianAndTail, PercentileFields
 from confman_tui.load.metrics.backlog import Arrivals, BacklogMeter
-from confman_tui.load.metrics.histogram import LatencyCounts, encode
 from confman_tui.load.metrics.second_counts import NO_NODE, OperationCounts
-from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
-from confman_tui.load.run_model.window import WindowTimes
+from confman_tui.measurement.histogram import LatencyCounts, encode
+from confman_tui.measurement.outcome import NodeOutcome, OperationOutcome
+from confman_tui.measurement.window import WindowTimes
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 _Key = tuple[str, OperationKind]

@@ -11,7 +11,7 @@ from typing import Annotated, TypeVar
 from msgspec import Meta, Struct, structs
 
 from confman_tui.core.machine.local_limits import LocalLimit
-from confman_tui.load.run_model.failure_causes import Cause, ServerReply
+from confman_tui.measurement.failure_causes import Cause, ServerReply
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import OperationKind
 

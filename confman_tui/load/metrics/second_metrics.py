@@ -14,8 +14,8 @@ from confman_tui.load.metrics.second_counts import (
     request_counts,
 )
 from confman_tui.load.metrics.slices import slices_of
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import NodeSample, OperationSample, SecondSample, merged_latencies
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import NodeSample, OperationSample, SecondSample, merged_latencies
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
 

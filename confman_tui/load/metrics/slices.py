@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.load.metrics.second_counts import SecondCounts, SliceCounts, add_counts
-from confman_tui.load.run_model.sample import SLICES_PER_S, Slice, merged_latencies
+from confman_tui.measurement.sample import SLICES_PER_S, Slice, merged_latencies
 
 MIN_REQUESTS_FOR_PERCENTILES = 20
 """Neighbouring slices share their percentiles until these are of so many successful requests."""

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from confman_tui.core.silence import MIN_DOWNTIME_S, STALL_THRESHOLD_S
-from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.settings.values import MAX_USERS
 
 _IDLE_SCAN_EVERY_S = 0.02

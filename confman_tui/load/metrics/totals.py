@@ -8,7 +8,6 @@ from dataclasses import replace
 from msgspec import structs
 
 from confman_tui.cluster.polling_mode import late_write_s
-from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.metrics.load_end import NOTHING_UNFINISHED, LoadEnd
 from confman_tui.load.metrics.request_sums import RequestSums, percentile_fields
 from confman_tui.load.metrics.second_counts import (
@@ -18,14 +17,11 @@ from confman_tui.load.metrics.second_counts import (
     add_counts,
 )
 from confman_tui.load.metrics.second_metrics import failures_by_cause_and_text, sample_of
-from confman_tui.load.metrics.server_replies import ReplyCollector, safe_to_keep
-from confman_tui.load.run_model.outcome import (
-    OpeningSeconds,
-    RunOutcome,
-    UncorrectedLatencies,
-)
-from confman_tui.load.run_model.sample import SecondSample
-from confman_tui.load.run_model.window import MeasuredWindow, WindowTimes
+from confman_tui.measurement.histogram import LatencyCounts, encode, percentiles_us
+from confman_tui.measurement.outcome import OpeningSeconds, RunOutcome, UncorrectedLatencies
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.server_replies import ReplyCollector, safe_to_keep
+from confman_tui.measurement.window import MeasuredWindow, WindowTimes
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 

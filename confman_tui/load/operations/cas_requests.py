@@ -13,7 +13,7 @@ from confman_tui.checks.counters import COUNT_DIGITS, counter_text, parse_count
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.workload import MAX_WARMUP_KEYS, OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.cas import MALFORMED, Swaps, Versioned

@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.history.operation import NO_VALUE, Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.operations.reads_and_writes import Mutation, Write, WriteMaker
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Entry, Listing, Meaning, Read, ResponseOutcome, System

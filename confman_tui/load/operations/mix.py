@@ -9,7 +9,7 @@ from typing import Protocol
 from confman_tui.load.operations.cas_requests import CasRequests
 from confman_tui.load.operations.key_requests import KeyRequests
 from confman_tui.load.operations.reads_and_writes import WriteMaker
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.workload import KINDS_THAT_CHANGE_KEY_COUNT, OperationKind
 from confman_tui.systems.interface import HttpRequest, Read
 from confman_tui.workloads.keyspace import weighted_chooser

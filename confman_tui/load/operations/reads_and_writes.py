@@ -13,8 +13,8 @@ from itertools import cycle
 from confman_tui.core.clock import now
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import HttpRequest, KnownValue, Read, Writer

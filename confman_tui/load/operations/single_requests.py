@@ -15,7 +15,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.operations.cas_requests import CasRequests
 from confman_tui.load.operations.mix import PreparedRequest, request_factories
 from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker, seeded_key_reads
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Meaning
 

@@ -16,9 +16,9 @@ from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProces
 from confman_tui.clients.redirects import format_location
 from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, SAVED_CAUSE_TEXT, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge
 from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS
+from confman_tui.measurement.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, SAVED_CAUSE_TEXT, Cause
 from confman_tui.systems.interface import Meaning, ResponseOutcome
 from confman_tui.systems.plugins.guard import PluginCallError
 

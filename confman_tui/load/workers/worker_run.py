@@ -17,7 +17,6 @@ from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.metrics.cpu_wait import ThreadMoment, WorkerCpu
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.run import Run, user_class
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.user_numbers import UserNumbers
 from confman_tui.load.workers.clock_offset import ClockOffset
@@ -33,6 +32,7 @@ from confman_tui.load.workers.protocol.messages import (
     sanitize_own_text,
     sanitize_text,
 )
+from confman_tui.measurement.plan import RunPlan
 
 FLUSH_EVERY_S = 0.02
 """Writes are reported to the master at most this often."""

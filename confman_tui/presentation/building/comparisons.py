@@ -1,43 +1,30 @@
-"""Builds the page of a comparison of saved runs, and of an experiment."""
+"""Builds the page of a comparison of saved runs."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from itertools import compress
 
 import msgspec
 
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
-from confman_tui.core.text.shell_line import shell_line
-from confman_tui.presentation.building.advice import kind_and_advice
-from confman_tui.presentation.building.checks import expected_reads_text
-from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.headline import TONE_BY_STATE
-from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.building.remarks import remark_fields
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
-from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.tables import comparison_notes
 from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
-from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.answer import factor_text, overall_answer
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_answer
-from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample
-from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, UncomparedRows
 from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
-from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.verdict import State, VerdictReason, label_of, verdict_from_reasons
+from confman_tui.results.verdict import State, label_of
 from confman_tui.wording.base import Advice
 from confman_tui.wording.of_messages import ON_FAILED_RUN, ON_UNLIKE_RUNS
-from confman_tui.wording.of_repeats import repeat_notes
 
 _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.CLUSTER: "cluster",
@@ -46,7 +33,7 @@ _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.MINOR: "minor",
 }
 _NOTES_TITLE = "Notes"
-_GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
+GLYPH_BY_TONE: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
 
 
 def comparison_page(
@@ -108,7 +95,7 @@ def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[st
         tone = "bad"
     elif problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons)):
         tone = "warn"
-    return Headline(Badge(_GLYPHS[tone], overall_answer(comparisons, problems), tone))
+    return Headline(Badge(GLYPH_BY_TONE[tone], overall_answer(comparisons, problems), tone))
 
 
 def _is_in_doubt(comparison: RunComparison) -> bool:
@@ -122,13 +109,8 @@ def _scenario_section(comparison: RunComparison, *, is_alone: bool, with_graphs:
     """Return all metrics of a scenario, which a brief page has only if there is no other."""
     notes = comparison_notes.notes_on_method(comparison) if is_alone else [comparison.omitted_metrics_note]
     shown = replace(comparison, name=comparison.title, notes=tuple(notes))
-    section = _metrics_section(shown, words.side_lines(comparison), with_graphs=with_graphs)
+    section = metrics_section(shown, words.side_lines(comparison), with_graphs=with_graphs)
     return section if is_alone else replace(section, brief=NO_TABLE, is_lead_brief=False)
-
-
-def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
-    phrases = tuple(HeadlineMetric(HeadlineTopic.OTHER, clause) for clause in clauses)
-    return Headline(badge, ", ".join(clauses), phrases=phrases)
 
 
 def _comparison_title(comparisons: Sequence[RunComparison]) -> str:
@@ -168,7 +150,7 @@ def _advice_on_failed_run(comparisons: Sequence[RunComparison]) -> Advice:
     return replace(ON_FAILED_RUN, text=f"`confman-tui runs show {failed}` says why") if failed else ON_FAILED_RUN
 
 
-def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
+def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
     omitted = set() if comparison.is_tested else {"95 % interval"}
     if words.is_undecided(comparison) and not any(row.ratio for row in comparison.metrics):
@@ -218,99 +200,3 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     return Table(
         "Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones, ("side",), long_columns=("cause", "verdict")
     )
-
-
-def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
-    """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
-    experiment = result.experiment
-    reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
-    remarks = list(_remarks_with_examples(reasons, experiment))
-    comparisons = with_histograms or result.comparisons
-    sections = [_metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
-    is_tested = any(comparison.is_tested for comparison in comparisons)
-    legend = Table("", (), (), [LEGEND] if is_tested else [])
-    failed_samples = _first_failed_samples(experiment)
-    return ResultPage(
-        one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
-        _experiment_headline(result, has_warnings=bool(remarks)),
-        intro=tuple(filter(None, (result.sensitivity, result.beside, *result.identity_lines()))),
-        **remark_fields([*remarks, *(Remark("experiment", "note", text) for text in result.notes())]),
-        repeat_commands=tuple(dict.fromkeys(shell_line(sample.reproduce) for sample in failed_samples)),
-        repeat_notes=repeat_notes(need for sample in failed_samples for need in sample.reproduce_needs),
-        repeat_title="To repeat a sample that failed",
-        sections=(*sections, Section(_samples_table(result), place="wide"), Section.main(legend)),
-        id=one_line(experiment.run_id, 120),
-        test_cases=_experiment_cases(result),
-        properties=(("answer", result.answer),),
-    )
-
-
-def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experiment) -> Iterator[Remark]:
-    """Yield a remark for each reason; the first on each kind of violation has the example of its first sample."""
-    findings = [finding for sample in experiment.samples for finding in sample.findings]
-    shown_kinds = set()
-    for reason in reasons:
-        (remark,) = remarks_of([reason], (), RemarkContext())
-        finding = next((finding for finding in findings if finding.word == reason.word), None)
-        if finding is not None and finding.example is not None:
-            kind, advice = kind_and_advice(finding)
-            remark = replace(remark, kind=kind, advice=advice)
-            if finding.example.kind not in shown_kinds and (reason.code or not expected_reads_text(finding)):
-                shown_kinds.add(finding.example.kind)
-                remark = replace(remark, example=example_table(finding.example))
-        yield remark
-
-
-def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Headline:
-    decision = result.decision
-    tone: Tone = "good" if decision.better else "plain"
-    if decision.worse or any(reason.code for reason in result.sample_reasons):
-        tone = "bad"
-    elif has_warnings or result.verdict.exit_code or decision.kind in UNDECIDED:
-        tone = "warn"
-    badge = Badge(_GLYPHS[tone], verdict_text(decision), tone, doubt_text(decision, result.verdict))
-    changes = words.main_change_texts(result.comparisons, partial(is_in_answer, result.experiment))
-    if failures := words.more_failures_text(result.comparisons):
-        changes.insert(0, failures)
-    # a side that failed has no speed worth comparing
-    return _headline(badge, [*(() if decision.failure else changes), pairs_text(result.experiment)])
-
-
-def _first_failed_samples(experiment: Experiment) -> list[ExperimentSample]:
-    """Return each side's first sample that failed, and has a command."""
-    by_side: dict[str, ExperimentSample] = {}
-    for sample in experiment.samples:
-        if sample.reproduce and any(reason.code not in (EXIT_OK, EXIT_INTERRUPTED) for reason in sample.reasons):
-            by_side.setdefault(sample.side, sample)
-    return list(by_side.values())
-
-
-def _samples_table(result: ExperimentResult) -> Table:
-    rows = []
-    tones: list[Tone] = []
-    for sample in result.experiment.samples:
-        verdict = verdict_from_reasons(sample.reasons)
-        runs = " ".join(measurement.run_id for measurement in sample.measurements)
-        rows.append((str(sample.pair), sample.side, runs, str(verdict) if sample.finished else "not finished"))
-        tones.append("bad" if verdict.exit_code else "warn" if verdict.reasons or not sample.finished else "plain")
-    title = "Samples, in the order in which they ran"
-    return Table(title, ("pair", "side", "run", "verdict"), rows, (), 4, tones, ("run",), long_columns=("verdict",))
-
-
-def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:
-    """Return a case for each load, which fails if B is worse and ``--fail-on`` was given, and one for each other
-    failure."""
-    comparisons = {comparison.name: comparison for comparison in result.comparisons}
-    cases = []
-    for load in result.experiment.loads:
-        case = TestCase(load.name, "B is not worse than A")
-        compared = comparisons.get(load.name)
-        if compared is None or not compared.is_tested:
-            case = replace(case, outcome="skipped", message="too few pairs were measured")
-        elif compared.is_worse and not result.experiment.fail_on_worse:
-            case = replace(case, outcome="skipped", message=f"without --fail-on: {words.summary_line(compared)}")
-        elif compared.is_worse:
-            case = replace(case, outcome="failure", message=words.summary_line(compared), type="worse")
-        cases.append(case)
-    others = (reason for reason in result.verdict.reasons if reason.code != EXIT_REGRESSION)
-    return (*cases, *cases_of_failures("samples", others))

@@ -13,7 +13,7 @@ from confman_tui.core.text.numbers import name_list, plural_s
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.history.finding import FindingStatus
-from confman_tui.load.metrics.bottleneck import REMEDIES
+from confman_tui.measurement.bottleneck import REMEDIES
 from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import (

@@ -41,6 +41,7 @@ from confman_tui.results.timeline.incidents import (
     membership_incidents,
     open_election_incident,
 )
+from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
 from confman_tui.storage.runs.run_data import RunData
@@ -56,6 +57,12 @@ def watch_page(watched: WatchSummary, verdict: Verdict, now: float, elections: S
     head = Headline(badge_of(verdict), seen, (), phrases)
     events = elections_as_events([(start_time_text(election), election) for election in elections], names)
     return ResultPage("watch", head, **remark_fields(remarks), events=events, sections=_health_sections(watched))
+
+
+def ended_watch_page(outcome: WatchOutcome) -> ResultPage:
+    """Build the page that a watch prints at its end."""
+    page = watch_page(outcome.watched, outcome.verdict, outcome.ended, outcome.elections)
+    return replace(page, footer=(f"{outcome.requests_sent:,} requests sent",))
 
 
 def command_of(runs: Sequence[RunData]) -> CommandResult:

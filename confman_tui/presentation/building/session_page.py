@@ -10,7 +10,7 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
+from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.building.election_sections import leader_change_notes
 from confman_tui.presentation.building.headline import badge_of, subject_of, was_stopped
 from confman_tui.presentation.building.remarks import (

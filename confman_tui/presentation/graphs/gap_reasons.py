@@ -9,7 +9,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.waits import Period, WaitLog
 

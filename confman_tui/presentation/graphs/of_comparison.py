@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.load.run_model.sample import merged_latencies
+from confman_tui.measurement.sample import merged_latencies
 from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.presentation.graphs.of_latency import compared_percentiles_graph, histogram_graph, percentile_graph
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES

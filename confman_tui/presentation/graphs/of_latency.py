@@ -8,7 +8,7 @@ from itertools import accumulate
 
 from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
 from confman_tui.core.text.numbers import milliseconds, three_digits
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.latencies import Latencies
 

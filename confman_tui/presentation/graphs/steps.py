@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SLICES_PER_S
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import SLICES_PER_S
 from confman_tui.results.seconds_bucket import RequestStep, SecondsBucket
 
 MAX_STEPS = 1_000

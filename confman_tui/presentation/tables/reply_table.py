@@ -9,11 +9,11 @@ from functools import partial
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count
-from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
-from confman_tui.load.metrics.failure_rows import shown_error_text
-from confman_tui.load.metrics.server_replies import ReplyCollector
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
+from confman_tui.measurement.failure_groups import FailureGroup, FailureTally
+from confman_tui.measurement.failure_rows import shown_error_text
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.server_replies import ReplyCollector
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incidents import time_in_run_text

@@ -10,9 +10,9 @@ from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.core.text.numbers import counted, exact_per_cent, milliseconds, plural_s, rate, seconds, three_digits
-from confman_tui.load.metrics.failure_rows import texts_of_cause
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
-from confman_tui.load.run_model.outcome import NodeOutcome
+from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
+from confman_tui.measurement.failure_rows import texts_of_cause
+from confman_tui.measurement.outcome import NodeOutcome
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.comparison.notes import POINTER_TO_AB

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import exact_per_cent, milliseconds, rate, three_digits
-from confman_tui.load.metrics.failure_rows import failure_rows
+from confman_tui.measurement.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.run_tables import operations_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table

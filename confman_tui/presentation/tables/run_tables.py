@@ -20,11 +20,11 @@ from confman_tui.core.text.numbers import (
     three_digits,
 )
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
-from confman_tui.load.metrics.generator_use import GeneratorUse
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import NodeOutcome, RunOutcome
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.failure_rows import HasErrorTexts, failure_rows
+from confman_tui.measurement.generator_use import GeneratorUse
+from confman_tui.measurement.outcome import NodeOutcome, RunOutcome
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.presentation.tables.result_notes import (
     METRIC_LABELS,
     READ_TARGET_LABELS,

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.comparison.metrics import THROUGHPUT, Sample
 from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, MetricComparison
 from confman_tui.results.comparison.withheld import withheld

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from statistics import fmean, median
 
 from confman_tui.elections.election import Election
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results import metrics as table
 from confman_tui.results.comparison.conditions import RunConditions
 from confman_tui.results.comparison.model import (

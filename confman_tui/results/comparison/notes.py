@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.text.numbers import counted, name_list, seconds
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
+from confman_tui.measurement.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import differ_in_key_count, minor_differences
 from confman_tui.results.comparison.conditions import had_silent_node, read_roles_differ, was_busier
 from confman_tui.results.comparison.disturbances import incidents_in

@@ -18,7 +18,7 @@ from confman_tui.core.errors import (
 )
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement
-from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState

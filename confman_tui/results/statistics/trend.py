@@ -11,7 +11,7 @@ from statistics import median
 
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import rate
-from confman_tui.load.run_model.sample import MIN_RATE_SAMPLE_S, SecondSample
+from confman_tui.measurement.sample import MIN_RATE_SAMPLE_S, SecondSample
 from confman_tui.results.model import ScenarioResult, Trend
 
 TREND_FACTOR = 1.5

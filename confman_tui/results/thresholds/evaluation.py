@@ -16,8 +16,8 @@ from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.core.periods import covered_s
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.histogram import decode_buckets
-from confman_tui.load.run_model.sample import merged_latencies
+from confman_tui.measurement.histogram import decode_buckets
+from confman_tui.measurement.sample import merged_latencies
 from confman_tui.results import lower_bounds
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState

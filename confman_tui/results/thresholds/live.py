@@ -9,7 +9,7 @@ import msgspec
 
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.election import Election
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.bounds import check_value, threshold_result

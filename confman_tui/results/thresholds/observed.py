@@ -15,7 +15,7 @@ from math import isclose
 from confman_tui.core.periods import Period, covered_s
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.elections.election import Election
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.evaluation import election_value, threshold_value

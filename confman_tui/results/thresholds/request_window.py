@@ -10,8 +10,8 @@ from operator import mul
 from typing import NamedTuple
 
 from confman_tui.core.percentiles import nearest_rank
-from confman_tui.load.metrics.histogram import LatencyCounts
-from confman_tui.load.run_model.sample import MIN_RATE_SAMPLE_S, OperationSample, SecondSample
+from confman_tui.measurement.histogram import LatencyCounts
+from confman_tui.measurement.sample import MIN_RATE_SAMPLE_S, OperationSample, SecondSample
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import (

@@ -18,7 +18,7 @@ from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
 from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, unusual_lines_text, with_advice
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.number import duration, format_number
 from confman_tui.settings.faults.kinds import format_fault

@@ -12,8 +12,8 @@ import msgspec
 
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SLICES_PER_S, SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import SLICES_PER_S, SecondSample
 from confman_tui.results.timeline.roles import MAX_RECORDS
 
 if TYPE_CHECKING:

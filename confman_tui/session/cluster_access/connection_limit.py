@@ -12,7 +12,7 @@ import msgspec
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.scenarios import ReadRouting, Routing
 
 RESERVED_CONNECTIONS = 30

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from confman_tui.core.sizes import format_size
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.events import Level
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.workload import OperationKind

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.systems.interface import ExpiresTokens, Meaning
 from confman_tui.systems.plugins.adapter import PluginSystem

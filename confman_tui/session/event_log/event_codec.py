@@ -11,7 +11,7 @@ from typing import Any, get_args
 
 import msgspec
 
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.session.events import Event, HealthChanged, SampleRecorded, ScenarioEnded, SeriesEnded
 from confman_tui.storage.files.event_lines import EventLineError as EventLineError
 from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError

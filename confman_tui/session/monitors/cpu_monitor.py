@@ -22,7 +22,7 @@ from confman_tui.core.machine.cores import affinity
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.local_nodes import NodeIdentifier, bridged_nodes, local_nodes, processes_of
-from confman_tui.load.metrics.saturation import GeneratorSample
+from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, Sink
 
 _Key = TypeVar("_Key", tuple[str, int], int, str)

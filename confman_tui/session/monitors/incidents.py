@@ -29,7 +29,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import elected_at

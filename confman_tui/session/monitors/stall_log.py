@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.elections.election import Election
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 
 _HISTORY_SECONDS = 3600
 _REQUEST_LEAD_S = 0.5

@@ -21,7 +21,7 @@ from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import StreamSample, client_count_marker
 from confman_tui.load.open_files import raise_open_file_limit
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.observer.stream_messages import (
     REPORT_EVERY_S,
     STREAM_PROCESS_MODULE,

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from confman_tui.core.clock import Clock
 from confman_tui.elections.election import Election
 from confman_tui.load.engine import Engine
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.grammar import Threshold

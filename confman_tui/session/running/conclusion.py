@@ -32,8 +32,8 @@ from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.statement import Statement
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.frequent_elections import frequent_elections_finding

@@ -15,8 +15,8 @@ from confman_tui.checks.failed_requests import election_periods, unexplained_fai
 from confman_tui.cluster.polling_mode import FAST_PROBE_INTERVAL_S
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, UsageError
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import MetricFamily, NamedRequests, operation_kinds_of

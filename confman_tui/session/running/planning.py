@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 
 from confman_tui.clients.bounds import transfer_time_s
 from confman_tui.clients.tls import TlsOptions
-from confman_tui.load.run_model.open_loop_users import default_open_loop_users
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.open_loop_users import default_open_loop_users
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import SeriesKind
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.session.cluster_access.connection import ClusterConnection

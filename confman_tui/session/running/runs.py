@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Literal
 
 from confman_tui.core.event_loop import start_task
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import ScenarioResult, SeriesKind
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
 from confman_tui.results.tree import runs_in

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.operation import Operation
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
 from confman_tui.session.running.seeding import reset_to_seeded

@@ -8,7 +8,7 @@ import math
 from dataclasses import replace
 
 from confman_tui.core.errors import ConfmanTuiError
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
 from confman_tui.session.running.locustfiles import with_locustfile_loaded

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from confman_tui.checks.failed_requests import FailedRequests
-from confman_tui.load.metrics.failure_rows import texts_of_cause
-from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.failure_rows import texts_of_cause
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.standstills import StandstillEffect
 
 

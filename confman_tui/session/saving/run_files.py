@@ -9,9 +9,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 from confman_tui.storage.files.output_folder import ResultsError, path_of, publish, scratch_folder

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.core.clock import Clock
 from confman_tui.load.engine import Engine
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import RateChange, UserChange
 from confman_tui.session.events import RateChanged, Sink, UsersChanged
 from confman_tui.settings.scenarios import DRILL_NAME, WATCHER_OR_LEASE_PER_USER

@@ -13,8 +13,8 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.events import NodesSampled
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log

@@ -26,11 +26,11 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
-from confman_tui.load.metrics.generator_use import GeneratorUseTotals
-from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.generator_use import GeneratorUseTotals
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import NodeMetrics, ReadRole, ScenarioResult, Trend, read_role_of
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding

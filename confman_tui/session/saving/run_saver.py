@@ -16,7 +16,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.history.finding import Finding
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.manifest import (
     ClusterInfo,
     Manifest,

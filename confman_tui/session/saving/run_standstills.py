@@ -8,9 +8,9 @@ from operator import attrgetter
 from confman_tui.cluster.downtime.write_record import WriteRecord
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.periods import Period
-from confman_tui.load.metrics.saturation import GeneratorLimit, GeneratorSample, exceeded_limit
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorLimit, GeneratorSample, exceeded_limit
 from confman_tui.results.standstills import StandstillEffect, StandstillLog, unobserved_load
 from confman_tui.results.timeline.incident_text import unobserved_text
 from confman_tui.session.events import Level, NoticeGiven, Sink

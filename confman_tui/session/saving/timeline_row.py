@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.storage.files.timeline_csv import downtime_mark
 

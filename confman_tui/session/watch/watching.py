@@ -15,8 +15,6 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER, ClusterError, Reason, Usage
 from confman_tui.core.event_loop import start_task
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
-from confman_tui.presentation.building.saved import watch_page
-from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import WatchResult
 from confman_tui.results.lower_bounds import NOT_ALWAYS_OBSERVED
 from confman_tui.results.model import ThresholdState
@@ -25,6 +23,7 @@ from confman_tui.results.thresholds.bounds import threshold_result
 from confman_tui.results.thresholds.evaluation import check_elections
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.demo_start import MakeDemo
@@ -55,14 +54,15 @@ class WatchSession(Session):
         self._timeline = RunTimeline()
         self.watched = self._timeline.watched
         """A summary of the elections, leaderless time and health observed so far."""
-        self.final_page: ResultPage | None = None
-        """What the watch has shown, once the session is closed; None if it never began."""
+        self.outcome: WatchOutcome | None = None
+        """What the watch has seen, once the session is closed; None if it never began."""
         self._unlisted_members = UnlistedMembers()
         self._unlisted_task: asyncio.Task[None] | None = None
         self._prometheus_endpoint: MetricsEndpoint | None = None
 
     def _record_for_result(self, event: Event) -> None:
-        self._timeline.add_event(event)
+        if self.outcome is None:  # closing the session is no part of what was watched
+            self._timeline.add_event(event)
 
     def begin_watch(self) -> None:
         """Serve and save what the polls show. Raises UsageError for an unusable ``--listen``."""
@@ -168,10 +168,17 @@ class WatchSession(Session):
         self.cluster.monitor.conclude_observation()
         self.cluster.incidents.update_election_events()
 
-    def page(self, verdict: Verdict) -> ResultPage:
-        elections = [*self.cluster.incidents.elections, *filter(None, [self.open_election])]
-        page = watch_page(self.watched, verdict, self.clock(), elections)
-        return replace(page, footer=(f"{self.requests_sent():,} requests sent",))
+    def _outcome_with(self, verdict: Verdict) -> WatchOutcome:
+        elections = list(self.cluster.incidents.elections)
+        if self.open_election is not None:
+            elections.append(self.open_election)
+        return WatchOutcome(
+            watched=self.watched,
+            verdict=verdict,
+            ended=self.clock(),
+            elections=tuple(elections),
+            requests_sent=self.requests_sent(),
+        )
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         if self._unlisted_task is not None:
@@ -182,6 +189,6 @@ class WatchSession(Session):
         if self.is_open and self.connection is not None:
             self.conclude()
             verdict = self.verdict
-            self.final_page = self.page(verdict)
+            self.outcome = self._outcome_with(verdict)
             self.tree.add_part(WatchResult(self.saver.end_watch(self.watched, verdict), verdict))
         await super().close(within_s=within_s)

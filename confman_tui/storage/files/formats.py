@@ -15,7 +15,6 @@ import msgspec
 
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text.encoding import decode_text
-from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample
 from confman_tui.results.formatting import one_line
 from confman_tui.results.formatting import to_json as to_json
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
@@ -106,10 +105,6 @@ def with_legacy_reasons_fixed(loaded: Any) -> Any:
             return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, reasons)))
         case ScenarioResult():
             return replace(loaded, troubles=tuple(map(with_legacy_reasons_fixed, loaded.troubles)))
-        case Experiment():
-            return msgspec.structs.replace(loaded, samples=tuple(map(with_legacy_reasons_fixed, loaded.samples)))
-        case ExperimentSample():
-            return msgspec.structs.replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, loaded.reasons)))
         case SeriesPoint():
             return replace(loaded, results=tuple(map(with_legacy_reasons_fixed, loaded.results)))
         case RunSeries():

@@ -16,9 +16,9 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.elections.election import cause_counts
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT, Cause, ServerReply
-from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
+from confman_tui.measurement.failure_causes import SAVED_CAUSE_TEXT, Cause, ServerReply
+from confman_tui.measurement.generator_use import GAUGES, GeneratorUse
+from confman_tui.measurement.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import lower_bounds_in, values_in

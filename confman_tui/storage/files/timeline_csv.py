@@ -17,10 +17,10 @@ from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.elections.election import Election
-from confman_tui.load.metrics.generator_use import gauges_of
-from confman_tui.load.metrics.saturation import GeneratorSample
-from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.generator_use import gauges_of
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.results.formatting import iso, node_display_name
 from confman_tui.storage.files.output_folder import os_error_text
 

@@ -12,7 +12,7 @@ import msgspec
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.errors import Reason
-from confman_tui.load.run_model.failure_causes import Cause
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.results.formatting import from_iso, one_line
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.storage.files.csv_tables import Row, read_table

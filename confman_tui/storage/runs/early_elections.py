@@ -22,7 +22,7 @@ from confman_tui.elections.raft_logs.reader import RaftLogReader
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S
 from confman_tui.elections.record.ordering import in_causal_order
 from confman_tui.elections.record.sources import ElectionSources
-from confman_tui.load.metrics.saturation import GeneratorSample
+from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import node_display_name
 from confman_tui.results.manifest import ClusterInfo

@@ -8,7 +8,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import TextIO
 
-from confman_tui.load.metrics.histogram import HistogramLogWriter, histogram_of
+from confman_tui.measurement.histogram import HistogramLogWriter, histogram_of
 from confman_tui.storage.files.output_folder import os_error_text
 
 READ_LOG, WRITE_LOG = "read.hlog", "write.hlog"

@@ -9,8 +9,6 @@ from typing import TypeVar, get_args
 
 import msgspec
 
-from confman_tui.results.comparison.experiment_model import Experiment
-from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
@@ -43,8 +41,6 @@ class OpenedRun:
     drill: DrillEnded | None = None
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
-    experiment: Experiment | None = None
-    hunt: Hunt | None = None
     early_elections: EarlyElections = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -57,6 +53,15 @@ class OpenedRun:
         except ResultsError as error:
             self.problems += (str(error),)
             return default
+
+    def read_results(self) -> None:
+        """Set ``result``, ``drill`` and ``series``, as far as the run has them and they can be read."""
+        if (result := self.read_or_default(self.stored.result, None)) is not None:
+            self.result = self.early_elections.in_result(result)
+        if (drill := self.read_or_default(self.stored.drill, None)) is not None:
+            self.drill = self.early_elections.in_drill(drill)
+        if (series := self.read_or_default(self.stored.series, None)) is not None:
+            self.series = self.early_elections.in_series(series)
 
     def per_second_timeline(self) -> Timeline:
         """Read the per-second metrics; empty if there are none. A series of runs has them only in its single runs."""
@@ -98,12 +103,5 @@ class OpenedRun:
 
 def open_run(stored: StoredRun) -> OpenedRun:
     run = OpenedRun(stored)
-    if (result := run.read_or_default(stored.result, None)) is not None:
-        run.result = run.early_elections.in_result(result)
-    if (drill := run.read_or_default(stored.drill, None)) is not None:
-        run.drill = run.early_elections.in_drill(drill)
-    if (series := run.read_or_default(stored.series, None)) is not None:
-        run.series = run.early_elections.in_series(series)
-    run.experiment = run.read_or_default(stored.experiment, None)
-    run.hunt = run.read_or_default(stored.hunt, None)
+    run.read_results()
     return run

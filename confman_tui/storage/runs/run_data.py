@@ -78,7 +78,13 @@ class RunData:
 
 def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     """Read a saved run, merging in the results of its ``earlier`` repeats (``--repeat``)."""
-    manifest, opened = run.manifest, open_run(run)
+    return run_data_of(open_run(run), earlier)
+
+
+def run_data_of(opened: OpenedRun, earlier: Sequence[StoredRun] = ()) -> RunData:
+    """Read the rest of an opened run, as `load_run_data` does."""
+    run = opened.stored
+    manifest = run.manifest
     result, timeline = opened.result, opened.per_second_timeline()
     events = opened.run_timeline() if timeline.rows or manifest.kind == "watch" else RunTimeline()
     if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):

@@ -15,21 +15,16 @@ import msgspec
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.history.finding import Finding
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.formatting import one_line
-from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES
-from confman_tui.results.related_runs import EXPERIMENT, HUNT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.related_runs import PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.suites import SUITE, Suite, suites_among
 from confman_tui.results.verdict import State
 from confman_tui.storage.files.drill_files import read_drill
-from confman_tui.storage.files.experiment_json import read_experiment
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
-from confman_tui.storage.files.hunt_json import read_hunt
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series
 from confman_tui.storage.files.summary import read_summary
@@ -40,7 +35,6 @@ from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
 LATEST = "latest"
 _MAX_CANDIDATES_SHOWN = 5
-_SCHEMA_OF_OLD_ANSWERS = 4
 
 
 class StoredRun(msgspec.Struct, frozen=True):
@@ -113,12 +107,6 @@ class StoredRun(msgspec.Struct, frozen=True):
                 return read_series(path)
         return None
 
-    def experiment(self) -> Experiment | None:
-        return read_experiment(self.folder) if self.manifest.kind == EXPERIMENT else None
-
-    def hunt(self) -> Hunt | None:
-        return read_hunt(self.folder) if self.manifest.kind == HUNT else None
-
     def document(self, suffix: str) -> Any:
         """Parse one of the run's JSON files; None if it is missing."""
         path = self.path_or_none(suffix)
@@ -132,13 +120,9 @@ class StoredRun(msgspec.Struct, frozen=True):
 
 def read_manifest_with_verdict(folder: Path) -> Manifest:
     """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
-    runs stopped in warm-up were saved as failed; 0.5.0 answered experiments by other rules. Raises ResultsError."""
+    runs stopped in warm-up were saved as failed. Raises ResultsError."""
     manifest = read_manifest(folder)
     metrics = manifest.metrics
-    if manifest.kind == EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
-        with contextlib.suppress(ResultsError):
-            verdict = ExperimentResult(read_experiment(folder)).listed_verdict
-            return msgspec.structs.replace(manifest, metrics=msgspec.structs.replace(metrics, **verdict))
     overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
     unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
     if overloaded and not unmeasured and _is_capacity_trial(manifest, folder):
@@ -200,11 +184,17 @@ class RunStore(msgspec.Struct):
         copies = [one.id for one in manifests if originals[one.copy_identity] != one.id]
         problems += [f"{id} is a copy of another run, and is not compared beside it" for id in copies]
         self.problems, self.damaged = (*problems, *damaged.values()), damaged
-        return manifests
+        return [self.corrected(manifest, self.folder / manifest.id) for manifest in manifests]
+
+    def corrected(self, manifest: Manifest, folder: Path) -> Manifest:
+        """Return the manifest as it is listed. A subclass corrects verdicts whose rules this package doesn't know."""
+        return manifest
 
     def find(self, reference: str) -> StoredRun:
         """Find a run by directory, unique part of its ID, or ``latest`` (newest run or series). Raises UsageError."""
-        return _run_in_directory(reference) or self._find_among(self.runs(), reference)
+        if (run := _run_in_directory(reference)) is not None:
+            return StoredRun(self.corrected(run.manifest, run.folder), run.folder)
+        return self._find_among(self.runs(), reference)
 
     def find_suite(self, reference: str) -> Suite | None:
         """Find a suite by a unique part of its ID that has the word ``suite``, unless that names a run."""

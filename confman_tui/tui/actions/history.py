@@ -11,11 +11,12 @@ from typing import TYPE_CHECKING
 
 from textual.app import App, SuspendNotSupported
 
+from confman_tui.commands.run_history import RunHistoryStore
 from confman_tui.core.child_process.start import child_environment
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
-from confman_tui.storage.runs.run_store import RunStore, StoredRun
+from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
 from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, ReportRequested
@@ -35,7 +36,7 @@ class HistoryActions(BaseApp):
 
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
-        self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
+        self.push_screen(HistoryScreen(RunHistoryStore(self.options.output_dir), self.renderer, host))
 
     def action_compare(self) -> None:
         """Compare the selected or last run with the previous one; a suite's run stands for its whole suite."""
@@ -60,7 +61,7 @@ class HistoryActions(BaseApp):
     def _saved_run_tasks(self) -> SavedRunTasks:
         from confman_tui.tui.saved_runs.tasks import SavedRunTasks  # slow to import
 
-        store = RunStore(self.options.output_dir)
+        store = RunHistoryStore(self.options.output_dir)
         return SavedRunTasks(self.screen, store, self.renderer, self.toast, lambda: why_history_unavailable(self.state))
 
     def _start_replay(self, run: StoredRun) -> None:

@@ -10,6 +10,7 @@ from confman_tui.core.errors import EXIT_NO_CLUSTER, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import command_line
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
+from confman_tui.presentation.building.saved import ended_watch_page
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.printed_summary import brief_text, session_text, with_verdict_in_view
@@ -18,6 +19,7 @@ from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import NoticeGiven, Phase, ProgressMade
 from confman_tui.settings import Settings
@@ -34,8 +36,8 @@ from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 
 if TYPE_CHECKING:
-    from confman_tui.session.experiment.plan import ExperimentPlan
-    from confman_tui.session.hunt.plan import HuntPlan
+    from confman_tui.ab.plan import ExperimentPlan
+    from confman_tui.hunt.search.plan import HuntPlan
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,11 +64,12 @@ class QuitActions(BaseApp):
         super().__init__(session, options, lag=lag)
         self.shutdown_problems: list[NoticeGiven] = []
 
-    def summary(self, result: CommandResult, watch_page: ResultPage | None = None, earlier_runs: int = 0) -> str:
+    def summary(self, result: CommandResult, watch_outcome: WatchOutcome | None = None, earlier_runs: int = 0) -> str:
         """Return a row for each run; of a single run, what it would print headless; or the verdict of a watch."""
         terminal = terminal_of(sys.stdout) or PLAIN
-        if watch_page is not None:
-            return render_text([page.brief("") for page in led_by_verdict(result, [watch_page])], terminal)
+        if watch_outcome is not None:
+            pages = led_by_verdict(result, [ended_watch_page(watch_outcome)])
+            return render_text([page.brief("") for page in pages], terminal)
         if not (result.results or any(finding.check for finding in result.own_findings)):
             return ""
         run_id = result.id_to_show
@@ -78,7 +81,7 @@ class QuitActions(BaseApp):
         return with_verdict_in_view(text, pages[0], terminal) if pages and terminal is not PLAIN else text
 
     def _comparison_page(self, result: CommandResult) -> ResultPage | None:
-        from confman_tui.presentation.commands.compared_suites import overview_of_last_suite  # not needed at the start
+        from confman_tui.commands.compared_suites import overview_of_last_suite  # not needed at the start
 
         return overview_of_last_suite(RunStore(self.options.output_dir), {run.run_id for run in result.runs})
 

@@ -9,12 +9,12 @@ from typing import ClassVar, Self
 
 from textual.binding import Binding, BindingType
 
-from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.paired import earlier_comparisons
+from confman_tui.ab.result import ExperimentResult
 from confman_tui.presentation.page import ResultPage
-from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.metrics import METRICS
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.comparison.paired import earlier_comparisons
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block, remarks_block

@@ -15,7 +15,7 @@ from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState,
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import short_milliseconds
-from confman_tui.load.run_model.sample import NodeSample
+from confman_tui.measurement.sample import NodeSample
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.nodes.grid import NamedValue
 from confman_tui.tui.state.frame import Frame

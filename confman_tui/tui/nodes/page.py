@@ -13,7 +13,7 @@ from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.core.node_log import LogLevel
 from confman_tui.core.text import numbers
 from confman_tui.core.text.log_lines import message_of
-from confman_tui.load.run_model.failure_causes import CAUSE_TEXT
+from confman_tui.measurement.failure_causes import CAUSE_TEXT
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES
 from confman_tui.results.timeline.incident_text import fault_text
 from confman_tui.tui.colours import ThemeStyles

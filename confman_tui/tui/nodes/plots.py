@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from confman_tui.load.run_model.sample import NodeSample
+from confman_tui.measurement.sample import NodeSample
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.presentation.graphs.over_time import OLDEST_REQUEST
 from confman_tui.tui.charts.columns import ColumnValues

@@ -17,7 +17,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.supervision import start_thread
 from confman_tui.session.commands import RefusingSession, SessionCommands
 from confman_tui.session.events import Event, Sink
-from confman_tui.session.experiment.fresh_run import StoppableRunner
+from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS, KeyContext

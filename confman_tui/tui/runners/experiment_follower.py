@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.ab.model import Experiment, MeasuredLoad
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.plan import ExperimentPlan
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.ab.runner import ExperimentProgress, ExperimentRunner
+from confman_tui.ab.words import sample_text
 from confman_tui.core.clock import now
 from confman_tui.headless import report_experiment
-from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.page import Badge, Headline, ResultPage, Tone
+from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
-from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_model import Experiment, MeasuredLoad
-from confman_tui.results.comparison.experiment_text import sample_text
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.event_printer import Printer
-from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ShownExperiment
 from confman_tui.tui.runners.dialogs import LiveExperiment

@@ -12,11 +12,11 @@ from textual.message import Message
 
 from confman_tui.core.clock import now
 from confman_tui.presentation.page import ResultPage, Tone
+from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult, PartWithVerdict
 from confman_tui.results.timeline.incidents import first_request_at
-from confman_tui.session.event_printer import Printer
 from confman_tui.session.events import Event, Level, NoticeGiven
-from confman_tui.session.experiment.fresh_run import StoppableRunner
+from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.result_dialog import ResultDialog

@@ -9,14 +9,15 @@ from statistics import fmean
 from confman_tui.core.clock import now
 from confman_tui.core.errors import Bottleneck
 from confman_tui.headless import report_hunt
-from confman_tui.presentation.building.hunt_page import hunt_page, page_so_far, trial_tone
+from confman_tui.hunt import words
+from confman_tui.hunt.model import HuntTrial
+from confman_tui.hunt.page import hunt_page, page_so_far, trial_tone
+from confman_tui.hunt.search.plan import HuntPlan
+from confman_tui.hunt.search.runner import HuntProgress, HuntRunner
 from confman_tui.presentation.page import ResultPage
+from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
-from confman_tui.results.hunt.model import HuntTrial
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.event_printer import Printer
-from confman_tui.session.hunt.plan import HuntPlan
-from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
 from confman_tui.settings.command_table import HUNT
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
@@ -25,7 +26,6 @@ from confman_tui.tui.runners.follower import RunnerFollower
 from confman_tui.tui.screens.result_dialog import ResultDialog
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import StepColumn, Steps
-from confman_tui.wording import of_hunts as words
 
 _COLUMNS = (
     StepColumn("pattern", left_aligned=True),

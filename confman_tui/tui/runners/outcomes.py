@@ -14,9 +14,9 @@ from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.page import Badge
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
+from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
 from confman_tui.results.verdict import Verdict, verdict_of_reasons
-from confman_tui.session.event_printer import Printer
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.tui.actions.shutdown_notices import is_in_summary
 from confman_tui.tui.text import clean

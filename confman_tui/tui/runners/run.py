@@ -7,18 +7,18 @@ import threading
 from collections.abc import Callable
 from dataclasses import replace
 
+from confman_tui.ab.plan import ExperimentPlan
 from confman_tui.core import errors, signals
 from confman_tui.history.finding import Finding
+from confman_tui.hunt.search.plan import HuntPlan
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.verdict import verdict_of_reasons
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.event_printer import Printer
-from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.tui.runners.app import RunnerApp
 from confman_tui.tui.runners.experiment_follower import ExperimentFollower
 from confman_tui.tui.runners.follower import RunnerFollower

@@ -11,11 +11,11 @@ from functools import partial
 from rich.cells import cell_len
 
 from confman_tui.checks.client_stall import ClientStall
+from confman_tui.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
 from confman_tui.core.tiers import DEFAULT_TIER
-from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.suites import Suite

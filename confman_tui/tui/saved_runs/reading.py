@@ -7,15 +7,16 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event as Stop
 
-from confman_tui.core.errors import UsageError
-from confman_tui.presentation.commands.compared_suites import (
+from confman_tui.commands.compared_suites import (
     ComparedSuites,
     NoComparableRunError,
     compare_suites,
     obstacle_text,
     suite_and_candidates,
 )
-from confman_tui.presentation.commands.report_files import HTML, render_comparison, report_text, save_report_text
+from confman_tui.commands.report_files import HTML, render_comparison, report_text, save_report_text
+from confman_tui.commands.run_history import OpenedHistoryRun, open_history_run
+from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
@@ -25,7 +26,7 @@ from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded, ScenarioEnded
 from confman_tui.storage.files.output_folder import ResultsError
-from confman_tui.storage.runs.loader import OpenedRun, open_run
+from confman_tui.storage.runs.loader import OpenedRun
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.tui.saved_runs.listing import RunRow
@@ -68,9 +69,9 @@ def list_runs(store: RunStore) -> SavedRunList:
     )
 
 
-def load_run(stored: StoredRun) -> OpenedRun:
+def load_run(stored: StoredRun) -> OpenedHistoryRun:
     """Load a run's results. Unreadable files are listed as problems, and the rest is returned."""
-    run = open_run(stored)
+    run = open_history_run(stored)
     outcome = run.result.outcome if run.result else None
     # decoded here, which also caches it for the graph
     if outcome and outcome.max_us and outcome.histogram and not Latencies.decode(outcome.histogram, "bar").buckets:

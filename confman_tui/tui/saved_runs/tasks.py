@@ -15,15 +15,11 @@ from textual.notifications import SeverityLevel
 from textual.widget import Widget
 from textual.widgets import Static
 
+from confman_tui.commands.compared_suites import ComparedSuites, NoComparableRunError, compare_with_previous_suite
+from confman_tui.commands.run_listing import page_of_suite
 from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.presentation.building.comparisons import details_page
-from confman_tui.presentation.commands.compared_suites import (
-    ComparedSuites,
-    NoComparableRunError,
-    compare_with_previous_suite,
-)
-from confman_tui.presentation.commands.run_listing import page_of_suite
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.suites import Suite

@@ -11,7 +11,7 @@ from textual.widgets import Static
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import clock_time, count, format_target_rate, milliseconds
-from confman_tui.load.metrics.generator_use import GeneratorUseTotals
+from confman_tui.measurement.generator_use import GeneratorUseTotals
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables

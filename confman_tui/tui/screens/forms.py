@@ -27,8 +27,8 @@ from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 from confman_tui.tui.start_options import PlanExperiment, PlanHunt
 
 if TYPE_CHECKING:
-    from confman_tui.session.experiment.plan import ExperimentPlan
-    from confman_tui.session.hunt.plan import HuntPlan
+    from confman_tui.ab.plan import ExperimentPlan
+    from confman_tui.hunt.search.plan import HuntPlan
 
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."

@@ -1,4 +1,4 @@
-"""The TUI's event log: a bounded list of lines by time, with texts from `confman_tui.session.event_text`."""
+"""The TUI's event log: a bounded list of lines by time, with texts from `confman_tui.printing.event_text`."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
+from confman_tui.printing import event_text
+from confman_tui.printing.event_text import EventLine
+from confman_tui.printing.event_text import Topic as Topic
 from confman_tui.results.timeline import incident_text
 from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
-from confman_tui.session import event_text
-from confman_tui.session.event_text import EventLine
-from confman_tui.session.event_text import Topic as Topic
 from confman_tui.session.events import (
     CheckEnded,
     DeferredRunDropped,

@@ -15,9 +15,10 @@ from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
+from confman_tui.printing import event_text
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
-from confman_tui.session import event_text, events
+from confman_tui.session import events
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.election_summary import cause_label, headline_text, outcome_text
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from statistics import median_low
 
-from confman_tui.load.run_model.sample import UNKNOWN_NODE, SecondSample
+from confman_tui.measurement.sample import UNKNOWN_NODE, SecondSample
 
 MIN_FACTOR = 3
 MIN_EXCESS_US = 20_000

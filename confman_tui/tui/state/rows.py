@@ -7,10 +7,10 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from statistics import fmean
 
-from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
-from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.failure_groups import FailureGroup, FailureTally
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import Verdict, verdict_of

@@ -14,8 +14,8 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import unread_logs_text
-from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.watch_summary import WatchSummary

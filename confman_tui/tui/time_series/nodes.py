@@ -9,7 +9,7 @@ from itertools import pairwise
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.node_log import LogLevel
-from confman_tui.load.run_model.sample import NodeSample, SecondSample
+from confman_tui.measurement.sample import NodeSample, SecondSample
 from confman_tui.session.events import NodesSampled
 from confman_tui.tui.time_series.samples import has_a_rate
 

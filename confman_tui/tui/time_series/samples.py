@@ -8,7 +8,7 @@ from copy import copy
 from typing import NamedTuple
 
 from confman_tui.cluster.health.model import ClusterHealth
-from confman_tui.load.run_model.sample import MIN_RATE_SAMPLE_S, SecondSample
+from confman_tui.measurement.sample import MIN_RATE_SAMPLE_S, SecondSample
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 MAX_RECENT_ASSESSMENTS = 900

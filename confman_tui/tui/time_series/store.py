@@ -12,7 +12,7 @@ from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.core.text.numbers import format_target_rate
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.presentation.graphs.over_time import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket

@@ -19,10 +19,10 @@ from confman_tui.core.sizes import KB, format_size
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.core.tiers import DEFAULT_TIER
-from confman_tui.load.metrics.bottleneck import CPU_LIMIT
-from confman_tui.load.metrics.saturation import GeneratorLimit, bottleneck_of_second, exceeded_limit
-from confman_tui.load.run_model.failure_causes import REFUSAL_CAUSES
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.bottleneck import CPU_LIMIT
+from confman_tui.measurement.failure_causes import REFUSAL_CAUSES
+from confman_tui.measurement.sample import SecondSample
+from confman_tui.measurement.saturation import GeneratorLimit, bottleneck_of_second, exceeded_limit
 from confman_tui.presentation.tables.result_notes import read_routing_text
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.events import ConfigurationChanged, Phase

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import compact_rate, compact_seconds
-from confman_tui.load.run_model.sample import NodeSample, SecondSample
+from confman_tui.measurement.sample import NodeSample, SecondSample
 from confman_tui.session.events import Phase
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame

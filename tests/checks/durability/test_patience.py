@@ -15,8 +15,8 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.errors import NoLeaderError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
-from confman_tui.results.hunt.model import ViolationKind
-from confman_tui.results.hunt.violations import _kinds_of
+from confman_tui.hunt.model import ViolationKind
+from confman_tui.hunt.violations import _kinds_of
 from confman_tui.session.running.read_back.counter_reads import read_counters
 from confman_tui.systems.interface import Entry
 from confman_tui.systems.vitals import Vitals

@@ -22,12 +22,12 @@ from confman_tui.history.example import ClueKind, ExampleKind, FinalState, StepK
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
+from confman_tui.hunt.model import ViolationKind
+from confman_tui.hunt.search.proof import narrowed_to
 from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.renderers.plain_text import remark_lines
 from confman_tui.presentation.tables.terminal import PLAIN
-from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.verdict import finding_label
-from confman_tui.session.hunt.proof import narrowed_to
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import finding_text
 from tests.support.operations import log_of, register_read, register_write

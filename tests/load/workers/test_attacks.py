@@ -17,11 +17,11 @@ from confman_tui.core.clock import now
 from confman_tui.history import operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.load.workers.plan import WorkerPlan
 from confman_tui.load.workers.protocol.gate import ENDLESS_MESSAGE_TEXT
 from confman_tui.load.workers.protocol.messages import MessageKind, Pulse, RunBroken, TroubleSeen, WorkerDrained
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import SecondSample
 from tests.support.fake_worker import (
     FakeWorker,
     connected,

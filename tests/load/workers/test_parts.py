@@ -15,13 +15,13 @@ from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.clock_offset import ClockOffset, clock_anchor
 from confman_tui.load.workers.master_side.merge import LATE_WORKER_WAIT_S, SecondsMerger
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol import messages
 from confman_tui.load.workers.protocol.messages import PrepareRun, SecondCounted, UseTargets, WriteBatch, WritesReported
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Access, Account

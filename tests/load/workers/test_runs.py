@@ -13,12 +13,12 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.engine import Engine, EngineBusyError
-from confman_tui.load.metrics.histogram import decode
-from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.load.workers.master_side import launcher
 from confman_tui.load.workers.master_side.launcher import Launcher
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.load.workers.plan import WaitProgress, WorkerError, WorkerPlan
+from confman_tui.measurement.histogram import decode
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings.scenarios import ReadRouting, Target
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
@@ -432,7 +432,7 @@ MASTER = """
 import sys
 from confman_tui.load.engine import Engine
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from dataclasses import replace
 from tests.support.load_runs import plan
 prepare_locust()

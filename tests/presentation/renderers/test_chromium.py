@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.presentation.commands.report_files import write_report
+from confman_tui.commands.report_files import write_report
 from confman_tui.presentation.graphs.graph import Axis, Swimlanes
 from confman_tui.presentation.html.drawing import draw_swimlanes
 from confman_tui.storage.runs.run_store import RunStore

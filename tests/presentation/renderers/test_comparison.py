@@ -6,9 +6,9 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from confman_tui.commands.report import run_report
+from confman_tui.commands.report_files import STEP_SUMMARY_VARIABLE
 from confman_tui.core.errors import UsageError
-from confman_tui.presentation.commands.report import run_report
-from confman_tui.presentation.commands.report_files import STEP_SUMMARY_VARIABLE
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.metrics import METRICS, compare_metrics

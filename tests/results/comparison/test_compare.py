@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.histogram import LatencyCounts, encode
+from confman_tui.measurement.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError

@@ -3,7 +3,7 @@
 import pytest
 from msgspec import structs
 
-from confman_tui.presentation.commands.paired_runs import compare_all
+from confman_tui.commands.paired_runs import compare_all
 from confman_tui.presentation.tables.comparison_notes import brief_notes
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes

@@ -12,10 +12,10 @@ from msgspec import structs
 
 from confman_tui.core.errors import Bottleneck
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.histogram import encode, histogram_of
-from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import NodeOutcome
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.histogram import encode, histogram_of
+from confman_tui.measurement.outcome import NodeOutcome
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.tables.comparison_notes import brief_notes
 from confman_tui.results.comparison.answer import changed_timings_text, overall_answer, row_answer

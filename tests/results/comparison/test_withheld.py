@@ -5,10 +5,10 @@ from dataclasses import replace
 import msgspec
 import pytest
 
-from confman_tui.load.run_model.outcome import OperationOutcome, UncorrectedLatencies
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.measurement.outcome import OperationOutcome, UncorrectedLatencies
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.text import value_texts
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.previous_run import compared_with

@@ -11,7 +11,7 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
-from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
+from confman_tui.measurement.histogram import LatencyCounts, decode_buckets, encode
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes

@@ -10,8 +10,8 @@ from hypothesis import strategies as st
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.sample import OperationSample
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.sample import OperationSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import parse

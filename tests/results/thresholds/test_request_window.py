@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.load.run_model.sample import OperationSample
+from confman_tui.measurement.sample import OperationSample
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.request_window import RequestWindow
 from confman_tui.settings.workload import OperationKind

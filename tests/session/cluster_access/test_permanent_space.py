@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import Target

@@ -12,8 +12,8 @@ from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimeReason, WriteWindow
 from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.evidence.log import MAX_CHANGES_PER_NODE
+from confman_tui.printing.event_text import log_line_of
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.session.event_text import log_line_of
 from confman_tui.session.events import (
     ElectionEventsAdded,
     EvidenceRecorded,

@@ -14,11 +14,11 @@ from confman_tui.elections.text.of_events import hidden_votes_text
 from confman_tui.observer.logs.log_command import CommandTrouble
 from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, SourcesRead
 from confman_tui.observer.on_loop import TaskAsChild
+from confman_tui.printing.watch_lines import json_lines_of
 from confman_tui.session.cluster_access.other_endpoints import with_endpoints
 from confman_tui.session.events import LogSourcesChanged, NoticeGiven, UnsavedLinesRead
 from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.session.monitors.own_nodes import OwnNodeMonitor
-from confman_tui.session.watch.watch_lines import json_lines_of
 from confman_tui.settings import resolve
 from tests.support.observed_election import NAMES, NODES, ORIGIN, A, B, C, ObservedElection
 

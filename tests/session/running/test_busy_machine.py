@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from confman_tui import cli
+from confman_tui.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
 from confman_tui.core.errors import EXIT_GENERATOR_BOUND, Bottleneck
-from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.storage.runs.early_elections import EarlyElections

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.thresholds.evaluation import check_against_result

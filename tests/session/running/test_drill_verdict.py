@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.core import errors
 from confman_tui.history.finding import Finding
-from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import DrillEnded
 from confman_tui.wording.verdicts import drill_sentence

@@ -7,7 +7,7 @@ import pytest
 from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.core.errors import UsageError
 from confman_tui.history.finding import FindingStatus
-from confman_tui.load.run_model.outcome import OperationOutcome, TaskError
+from confman_tui.measurement.outcome import OperationOutcome, TaskError
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options, thresholds_cover_failures

@@ -6,8 +6,8 @@ import pytest
 
 from confman_tui import cli
 from confman_tui.load.locustfiles.protocol import LocustfileLoaded
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import TaskError
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.outcome import TaskError
 from confman_tui.session.events import SampleRecorded
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster

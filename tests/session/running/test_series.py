@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from confman_tui import cli
+from confman_tui.commands.report_files import HTML, JUNIT, report_text
 from confman_tui.core import errors
 from confman_tui.core.errors import UsageError
-from confman_tui.presentation.commands.report_files import HTML, JUNIT, report_text
 from confman_tui.session.events import (
     SampleRecorded,
     ScenarioStarted,

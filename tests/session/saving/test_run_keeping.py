@@ -11,7 +11,7 @@ from hdrh.log import HistogramLogReader
 from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_SAVE_FAILED
 from confman_tui.load.engine import EngineClosedError
-from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
+from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.commands.results_only import results_only
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command
 

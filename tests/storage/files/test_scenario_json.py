@@ -12,9 +12,9 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.errors import ExitReason
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
-from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model.outcome import UncorrectedLatencies
+from confman_tui.measurement.generator_use import GAUGES, GeneratorUse, MeanAndMax
+from confman_tui.measurement.outcome import UncorrectedLatencies
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.model import (
     Change,

@@ -9,7 +9,7 @@ from hdrh.log import HistogramLogReader
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS, encode, histogram_of
+from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS, encode, histogram_of
 from confman_tui.storage.runs.latency_log import LatencyLog
 from tests.support.result_samples import START
 

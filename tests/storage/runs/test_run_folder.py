@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.presentation.commands.results_only import results_only
+from confman_tui.commands.results_only import results_only
 from confman_tui.storage.files.output_folder import ResultsError, publish
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.manifest_file import read_manifest

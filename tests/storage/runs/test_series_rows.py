@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.commands.check import export_history, run_check
+from confman_tui.commands.compare import run_compare
+from confman_tui.commands.report import run_report
+from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, UsageError
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.commands.check import export_history, run_check
-from confman_tui.presentation.commands.compare import run_compare
-from confman_tui.presentation.commands.report import run_report
-from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold

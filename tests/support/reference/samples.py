@@ -16,6 +16,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.ab.model import Difference, LogMention, RetakenPair
 from confman_tui.checks.client_stall import ClientStall, stall_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
@@ -25,6 +26,9 @@ from confman_tui.cluster.health.findings.of_cluster import AlarmRaised
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.commands.check import run_check
+from confman_tui.commands.compare import comparisons_document
+from confman_tui.commands.run_listing import list_runs, run_details_json
 from confman_tui.core.errors import ExitReason
 from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.claims import LeaderClaim
@@ -35,34 +39,30 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.presentation.commands.check import run_check
-from confman_tui.presentation.commands.compare import comparisons_document
-from confman_tui.presentation.commands.run_listing import list_runs, run_details_json
+from confman_tui.hunt.json_file import hunt_document
+from confman_tui.hunt.model import Hunt, HuntTrial
+from confman_tui.hunt.result import HuntResult
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.generator_use import GAUGES, GeneratorUse, MeanAndMax
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.printing.watch_lines import json_lines_of, summary_json_line
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.compare import compare_results
-from confman_tui.results.comparison.experiment_model import Difference, LogMention, RetakenPair
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import locustfile_finding
-from confman_tui.results.hunt.model import Hunt, HuntTrial
-from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.watch.watch_lines import json_lines_of, summary_json_line
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.election_files import election_document, outage_document
 from confman_tui.storage.files.formats import to_json, write_json
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.storage.files.history_file import truncation_finding
-from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.series_files import save_series, series_document
 from confman_tui.storage.files.summary import json_document, save_result
 from confman_tui.storage.runs.run_store import RunStore, StoredRun

@@ -16,10 +16,10 @@ from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.standstills import StandstillWatch
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import Mutation
-from confman_tui.load.run_model.failure_causes import Cause
-from confman_tui.load.run_model.plan import LOCUST_ROWS
-from confman_tui.load.run_model.sample import EngineHealth
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.plan import LOCUST_ROWS
+from confman_tui.measurement.sample import EngineHealth
 from confman_tui.systems.refusals import outcome_of
 from tests.support.simulation.loop import simulated_now
 

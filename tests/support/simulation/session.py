@@ -9,8 +9,8 @@ from dataclasses import dataclass
 
 from confman_tui import cli, headless
 from confman_tui.headless_status import run_status_session
+from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.session.events import ScenarioEnded
-from confman_tui.session.line_printer import WarningsOnlyPrinter
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.session import Session

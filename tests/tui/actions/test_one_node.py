@@ -9,8 +9,8 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel
-from confman_tui.load.run_model.failure_causes import Cause, ServerReply
-from confman_tui.load.run_model.sample import NodeSample
+from confman_tui.measurement.failure_causes import Cause, ServerReply
+from confman_tui.measurement.sample import NodeSample
 from confman_tui.session.events import (
     ClusterChanged,
     FaultCaused,

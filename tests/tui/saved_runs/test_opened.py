@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.load.run_model.failure_causes import Cause, ServerReply
+from confman_tui.measurement.failure_causes import Cause, ServerReply
 from confman_tui.session.events import DrillEnded, StreamsSampled
 from confman_tui.tui.saved_runs.run_dialogs import OpenedScenario, SavedDrillDialog, SavedRunDialog, SavedSeriesDialog
 from confman_tui.tui.screens.dialog import Box, Dialog

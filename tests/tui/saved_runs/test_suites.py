@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.presentation.commands.compared_suites import compare_with_previous_suite
+from confman_tui.commands.compared_suites import compare_with_previous_suite
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import Change, Comparison
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted

@@ -19,9 +19,6 @@ from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
 from confman_tui.load.run import STOP_GRACE_S, EngineDefect, longest_request_s, spawn_rate, user_class
-from confman_tui.load.run_model.outcome import RunOutcome
-from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import Master
 from confman_tui.load.workers.master_side.merge import SampleEmitter
@@ -46,6 +43,9 @@ from confman_tui.load.workers.protocol.messages import (
     sanitize_own_text,
 )
 from confman_tui.load.workers.protocol.plausibility import WorkerReportChecker
+from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
+from confman_tui.measurement.sample import EngineHealth, SecondSample
 
 PREPARE_TIMEOUT_S = 10.0
 _BEGIN_LEAD_S = 0.05

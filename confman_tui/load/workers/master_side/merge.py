@@ -12,7 +12,7 @@ from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.load.metrics.cpu_wait import ThreadMoment
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.measurement.sample import SecondSample
 
 LATE_WORKER_WAIT_S = 0.5
 """How long after its end a second waits for a worker that is late."""

@@ -12,9 +12,9 @@ from locust.rpc import Message
 from msgspec import Meta
 
 from confman_tui.load.metrics.second_counts import Text
-from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.workers.protocol import messages
 from confman_tui.load.workers.protocol.messages import MessageKind
+from confman_tui.measurement.plan import LOCUST_ROWS
 from confman_tui.settings.values import MAX_USERS
 
 MAX_WORKER_MESSAGE_BYTES = 1 << 20

@@ -34,9 +34,9 @@ from confman_tui.load.metrics.second_counts import (
     Timestamp,
     UserCount,
 )
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 
 PROTOCOL = 19

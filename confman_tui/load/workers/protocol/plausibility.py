@@ -21,11 +21,11 @@ from confman_tui.load.metrics.second_counts import (
     SecondCounts,
     request_counts,
 )
-from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, safe_line
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.values import MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, MAX_WARMUP_KEYS, WRITE_KINDS, OperationKind
 

@@ -6,7 +6,7 @@ from confman_tui.checks.durability.node_reader import NodeReader
 from confman_tui.checks.durability.patience import Patience
 from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.history.write_verdict import UnreadNode
-from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.session.cluster_access.read_sources import sources_without
 from confman_tui.session.events import Phase
 from confman_tui.session.running.read_back.status import MonitoredStatus

@@ -1,0 +1,57 @@
+"""Reads an experiment's ``experiment.json``."""
+
+from __future__ import annotations
+
+import contextlib
+from pathlib import Path
+
+import msgspec
+
+from confman_tui.ab.model import FORMAT_VERSION, Experiment
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.metrics import BY_NAME
+from confman_tui.results.related_runs import EXPERIMENT
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, with_legacy_reasons_fixed
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.run_store import StoredRun
+
+FILE_NAME = "experiment.json"
+_SCHEMA_OF_OLD_ANSWERS = 4
+
+
+def read_experiment(folder: Path) -> Experiment:
+    """Read the experiment in a run's folder. Raises ResultsError."""
+    path = folder / FILE_NAME
+    try:
+        document = read_json(path, "experiment")
+        if document["format_version"] > FORMAT_VERSION:
+            raise ResultsError(f"{path} is from a newer version of confman-tui; upgrade to open it")
+        experiment = _with_legacy_reasons_fixed(from_json(document, Experiment))
+        if not experiment.loads or any(load.main_metric not in BY_NAME for load in experiment.loads):
+            raise ValueError("no loads, or an unknown metric")
+    except INVALID_DOCUMENT_ERRORS as error:
+        raise ResultsError(f"{path} is broken") from error
+    return msgspec.structs.replace(experiment, run_id=folder.name)
+
+
+def _with_legacy_reasons_fixed(experiment: Experiment) -> Experiment:
+    samples = []
+    for sample in experiment.samples:
+        reasons = tuple(map(with_legacy_reasons_fixed, sample.reasons))
+        samples.append(msgspec.structs.replace(sample, reasons=reasons))
+    return msgspec.structs.replace(experiment, samples=tuple(samples))
+
+
+def saved_experiment(run: StoredRun) -> Experiment | None:
+    """Read the experiment that ``run`` is; None for a run of another kind. Raises ResultsError."""
+    return read_experiment(run.folder) if run.manifest.kind == EXPERIMENT else None
+
+
+def with_current_answer(manifest: Manifest, folder: Path) -> Manifest:
+    """Replace the verdict in the manifest of an experiment of 0.5.0, which answered by other rules."""
+    if manifest.kind == EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
+        with contextlib.suppress(ResultsError):
+            verdict = ExperimentResult(read_experiment(folder)).listed_verdict
+            return msgspec.structs.replace(manifest, metrics=msgspec.structs.replace(manifest.metrics, **verdict))
+    return manifest

@@ -1,0 +1,128 @@
+"""Builds the page of an experiment."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+
+from confman_tui.ab.answer import UNDECIDED, is_in_answer
+from confman_tui.ab.model import Experiment, ExperimentSample
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.ab.words import LEGEND, doubt_text, pairs_text, verdict_text
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
+from confman_tui.core.text.shell_line import shell_line
+from confman_tui.presentation.building.advice import kind_and_advice
+from confman_tui.presentation.building.checks import expected_reads_text
+from confman_tui.presentation.building.ci_cases import cases_of_failures
+from confman_tui.presentation.building.comparisons import GLYPH_BY_TONE, metrics_section
+from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.tables.example_table import example_table
+from confman_tui.results.comparison import text as words
+from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.formatting import one_line
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.verdict import VerdictReason, verdict_from_reasons
+from confman_tui.wording.of_repeats import repeat_notes
+
+
+def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
+    phrases = tuple(HeadlineMetric(HeadlineTopic.OTHER, clause) for clause in clauses)
+    return Headline(badge, ", ".join(clauses), phrases=phrases)
+
+
+def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
+    """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
+    experiment = result.experiment
+    reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
+    remarks = list(_remarks_with_examples(reasons, experiment))
+    comparisons = with_histograms or result.comparisons
+    sections = [metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
+    is_tested = any(comparison.is_tested for comparison in comparisons)
+    legend = Table("", (), (), [LEGEND] if is_tested else [])
+    failed_samples = _first_failed_samples(experiment)
+    return ResultPage(
+        one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
+        _experiment_headline(result, has_warnings=bool(remarks)),
+        intro=tuple(filter(None, (result.sensitivity, result.beside, *result.identity_lines()))),
+        **remark_fields([*remarks, *(Remark("experiment", "note", text) for text in result.notes())]),
+        repeat_commands=tuple(dict.fromkeys(shell_line(sample.reproduce) for sample in failed_samples)),
+        repeat_notes=repeat_notes(need for sample in failed_samples for need in sample.reproduce_needs),
+        repeat_title="To repeat a sample that failed",
+        sections=(*sections, Section(_samples_table(result), place="wide"), Section.main(legend)),
+        id=one_line(experiment.run_id, 120),
+        test_cases=_experiment_cases(result),
+        properties=(("answer", result.answer),),
+    )
+
+
+def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experiment) -> Iterator[Remark]:
+    """Yield a remark for each reason; the first on each kind of violation has the example of its first sample."""
+    findings = [finding for sample in experiment.samples for finding in sample.findings]
+    shown_kinds = set()
+    for reason in reasons:
+        (remark,) = remarks_of([reason], (), RemarkContext())
+        finding = next((finding for finding in findings if finding.word == reason.word), None)
+        if finding is not None and finding.example is not None:
+            kind, advice = kind_and_advice(finding)
+            remark = replace(remark, kind=kind, advice=advice)
+            if finding.example.kind not in shown_kinds and (reason.code or not expected_reads_text(finding)):
+                shown_kinds.add(finding.example.kind)
+                remark = replace(remark, example=example_table(finding.example))
+        yield remark
+
+
+def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Headline:
+    decision = result.decision
+    tone: Tone = "good" if decision.better else "plain"
+    if decision.worse or any(reason.code for reason in result.sample_reasons):
+        tone = "bad"
+    elif has_warnings or result.verdict.exit_code or decision.kind in UNDECIDED:
+        tone = "warn"
+    badge = Badge(GLYPH_BY_TONE[tone], verdict_text(decision), tone, doubt_text(decision, result.verdict))
+    changes = words.main_change_texts(result.comparisons, partial(is_in_answer, result.experiment))
+    if failures := words.more_failures_text(result.comparisons):
+        changes.insert(0, failures)
+    # a side that failed has no speed worth comparing
+    return _headline(badge, [*(() if decision.failure else changes), pairs_text(result.experiment)])
+
+
+def _first_failed_samples(experiment: Experiment) -> list[ExperimentSample]:
+    """Return each side's first sample that failed, and has a command."""
+    by_side: dict[str, ExperimentSample] = {}
+    for sample in experiment.samples:
+        if sample.reproduce and any(reason.code not in (EXIT_OK, EXIT_INTERRUPTED) for reason in sample.reasons):
+            by_side.setdefault(sample.side, sample)
+    return list(by_side.values())
+
+
+def _samples_table(result: ExperimentResult) -> Table:
+    rows = []
+    tones: list[Tone] = []
+    for sample in result.experiment.samples:
+        verdict = verdict_from_reasons(sample.reasons)
+        runs = " ".join(measurement.run_id for measurement in sample.measurements)
+        rows.append((str(sample.pair), sample.side, runs, str(verdict) if sample.finished else "not finished"))
+        tones.append("bad" if verdict.exit_code else "warn" if verdict.reasons or not sample.finished else "plain")
+    title = "Samples, in the order in which they ran"
+    return Table(title, ("pair", "side", "run", "verdict"), rows, (), 4, tones, ("run",), long_columns=("verdict",))
+
+
+def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:
+    """Return a case for each load, which fails if B is worse and ``--fail-on`` was given, and one for each other
+    failure."""
+    comparisons = {comparison.name: comparison for comparison in result.comparisons}
+    cases = []
+    for load in result.experiment.loads:
+        case = TestCase(load.name, "B is not worse than A")
+        compared = comparisons.get(load.name)
+        if compared is None or not compared.is_tested:
+            case = replace(case, outcome="skipped", message="too few pairs were measured")
+        elif compared.is_worse and not result.experiment.fail_on_worse:
+            case = replace(case, outcome="skipped", message=f"without --fail-on: {words.summary_line(compared)}")
+        elif compared.is_worse:
+            case = replace(case, outcome="failure", message=words.summary_line(compared), type="worse")
+        cases.append(case)
+    others = (reason for reason in result.verdict.reasons if reason.code != EXIT_REGRESSION)
+    return (*cases, *cases_of_failures("samples", others))

@@ -1,0 +1,90 @@
+"""Decides whether two files with the same content, in different places, are known to run the same code. A program can
+load other files by its own place, and those are in no fingerprint."""
+
+from __future__ import annotations
+
+import filecmp
+import mmap
+import os
+import re
+from pathlib import Path
+
+from confman_tui.ab.build_files import is_code, is_shell_script, program_files, script_text
+
+_CONFIGURATION_SUFFIXES = frozenset(
+    (".cfg", ".conf", ".crt", ".hcl", ".ini", ".json", ".key", ".pem", ".properties", ".yaml", ".yml")
+)
+_NATIVE_MAGIC = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
+_LIBRARY_BY_PLACE = (re.compile(rb"\$\{?ORIGIN\}?[/:\0]"), re.compile(rb"@(?:loader|executable)_path"))
+"""Two patterns are searched faster than one. The word $ORIGIN alone is also in any program that reads DNS zones."""
+_INTERPRETER = re.compile(r"(python|pypy|java|node|deno|bun|ruby|perl|php|lua|dotnet|erl)[\d.]*")
+_FILE_BESIDE_SCRIPT = re.compile(r'(?:\$\(dirname (?:"\$0"|\$0)\)|\$\{0%/\*\})"?/([\w./+-]+)"?(?=\s|$)')
+_PLACE_IN_SHELL = re.compile(r"\$0|\$\{0|\$_\b|BASH_SOURCE|dirname|realpath|readlink|%/|/proc/|\bcaller\b")
+_PLACE_IN_PYTHON = re.compile(
+    r"__(file|spec|loader|path|import)__|sys\.path|argv(?!\[[1-9])|/proc/|\b(inspect|importlib|pkgutil|runpy)\b"
+)
+
+
+def run_the_same(a: Path, b: Path) -> bool:
+    """Return whether two files or folders are the same one, or copies that are known to load nothing that differs."""
+    try:
+        return _run_the_same(a, b, frozenset())
+    except (OSError, ValueError, RuntimeError):  # unreadable, empty, or a loop of links
+        return False
+
+
+def _run_the_same(a: Path, b: Path, callers: frozenset[Path]) -> bool:
+    a = a.parent.resolve() / a.name
+    b = b.parent.resolve() / b.name
+    if a == b:
+        return True
+    if a in callers or not filecmp.cmp(a, b, shallow=False):
+        return False
+    if is_shell_script(a):
+        text = script_text(a)
+        if _is_cut(a, text) or _PLACE_IN_SHELL.search(_FILE_BESIDE_SCRIPT.sub("", text)):
+            return False
+        names = set(_FILE_BESIDE_SCRIPT.findall(text))
+        return all(_run_the_same(a.parent / name, b.parent / name, callers | {a}) for name in names)
+    if not (a.suffix in _CONFIGURATION_SUFFIXES or _is_plain_native_program(a) or _is_plain_python(a)):
+        return False
+    return not (_code_differs(a.parent, b.parent) or _code_differs(a.resolve().parent, b.resolve().parent))
+
+
+def _is_cut(script: Path, text: str) -> bool:
+    """Return whether ``text`` is only the beginning of the script."""
+    return 0 < len(os.fsencode(text)) < script.stat().st_size
+
+
+def _is_plain_native_program(file: Path) -> bool:
+    """Return whether a file is a compiled program that is no interpreter, and finds no libraries by its own place."""
+    with file.open("rb") as stream, mmap.mmap(stream.fileno(), 0, access=mmap.ACCESS_READ) as content:
+        if content[:4] not in _NATIVE_MAGIC or any(marker.search(content) for marker in _LIBRARY_BY_PLACE):
+            return False
+    return not any(_INTERPRETER.fullmatch(name) for name in (file.name, file.resolve().name))
+
+
+def _is_plain_python(file: Path) -> bool:
+    """Return whether a file is a Python script in which nothing, nor in its modules, asks for a file's place."""
+    if file.suffix != ".py" and "python" not in script_text(file).partition("\n")[0]:
+        return False
+    for used in program_files(file.resolve()):
+        text = script_text(used)
+        if used.name == "__init__.py" or _is_cut(used, text) or _PLACE_IN_PYTHON.search(text):
+            return False
+    return True
+
+
+def _code_differs(a: Path, b: Path) -> bool:
+    """Return whether a program, library or module differs from the one at the same path below the other folder."""
+    if a == b:
+        return False
+    for name in {path.name for path in a.iterdir()} & {path.name for path in b.iterdir()} - {".git"}:
+        if (a / name).is_dir() and (b / name).is_dir():
+            if (a / name).resolve() == (b / name).resolve():
+                continue
+            if (a / name).is_symlink() or (b / name).is_symlink() or _code_differs(a / name, b / name):
+                return True
+        elif is_code(a / name) and not filecmp.cmp(a / name, b / name, shallow=False):
+            return True
+    return False

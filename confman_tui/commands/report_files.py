@@ -1,0 +1,277 @@
+"""Reads saved runs and writes their report files: for named runs, and for those that this process has just finished."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TypeVar
+
+from confman_tui.ab.json_file import saved_experiment
+from confman_tui.ab.model import Experiment
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.commands.paired_runs import compare_all
+from confman_tui.commands.shared_report import save_shared_report
+from confman_tui.core.errors import ConfmanTuiError, UsageError
+from confman_tui.core.secret import hide_in_output
+from confman_tui.hunt.json_file import saved_hunt
+from confman_tui.hunt.model import Hunt
+from confman_tui.hunt.page import hunt_page
+from confman_tui.hunt.result import HuntResult
+from confman_tui.presentation.building.command_pages import led_by_verdict
+from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.saved import command_of, saved_page, suite_page
+from confman_tui.presentation.page import ResultPage
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.results.command import CommandResult, saved_id_of_part
+from confman_tui.results.comparison.model import RunComparison, Side
+from confman_tui.results.formatting import one_line
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.reasons.own_findings import unsaved_file_finding
+from confman_tui.settings.options.results import format_of_file
+from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.run_data import load_with_earlier_repeats
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+
+HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
+FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
+STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
+_Parent = TypeVar("_Parent", Experiment, Hunt)
+
+
+def report_text(
+    store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False, verbose: bool = False
+) -> str:
+    """Render a report on the runs, with a comparison if there are several. ``anyway`` allows comparing runs whose
+    settings differ; ``verbose`` adds the diagnostics. Raises ResultsError if a compared run is unreadable."""
+    command, pages = _command_and_pages(store, runs)
+    if len(runs) > 1 and format != JUNIT:
+        overview = comparison_of(runs, anyway=anyway) or _overview_of_suite(runs, command)
+        if overview is not None:
+            pages.insert(0, overview)
+    return render_pages(led_by_verdict(command, pages), format, verbose=verbose)
+
+
+def _overview_of_suite(runs: Sequence[StoredRun], command: CommandResult) -> ResultPage | None:
+    """Return the page with a row for each scenario, if all runs are of one suite."""
+    suite_id, *others = {run.manifest.suite for run in runs}
+    return suite_page(suite_id, command) if suite_id and not others and len(command.scenarios) > 1 else None
+
+
+def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
+    if (experiment := _only(runs, saved_experiment, "an experiment")) is not None:
+        result = ExperimentResult(experiment)
+        comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
+        return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
+    if (hunt := _only(runs, saved_hunt, "a hunt")) is not None:
+        hunted = HuntResult(hunt)
+        return CommandResult((hunted,), runs[0].command_findings), [_hunt_page_with_lanes(store, hunted)]
+    loaded = [load_with_earlier_repeats(run) for run in runs]
+    return command_of(loaded), list(map(saved_page, loaded))
+
+
+def _hunt_page_with_lanes(store: RunStore, result: HuntResult) -> ResultPage:
+    """Add the lanes and graphs of the trial whose violation is shown, unless its run has been removed."""
+    page = hunt_page(result)
+    if (trial := result.shown_trial) is None or not trial.run_id:
+        return page
+    try:
+        return replace(page, time_graphs=saved_page(load_with_earlier_repeats(store.find(trial.run_id))).time_graphs)
+    except UsageError:
+        return page
+
+
+def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = False) -> str:
+    if not verbose:
+        pages = [page.without_diagnostics() for page in pages]
+    # imported here, so that only a report of that format waits for its library
+    if format == JUNIT:
+        from confman_tui.presentation.renderers.junit import render_junit
+
+        return render_junit(pages)
+    if format == MARKDOWN:
+        return render_markdown(pages)
+    from confman_tui.presentation.html.rendering import render_html
+
+    return render_html(pages)
+
+
+def _only(runs: Sequence[StoredRun], read: Callable[[StoredRun], _Parent | None], noun: str) -> _Parent | None:
+    """Return the experiment or hunt that ``read`` finds in a run; raise UsageError if there are runs beside it."""
+    for run in runs:
+        if (parent := read(run)) is not None:
+            if len(runs) > 1:
+                raise UsageError(f"{run.id} is {noun}, which gets a report of its own: name it alone")
+            return parent
+    return None
+
+
+def _with_histograms(comparison: RunComparison, runs_folder: Path) -> RunComparison:
+    """Add the latencies of an experiment's samples, as far as their own folders are still there."""
+
+    def completed(side: Side) -> Side:
+        histograms = []
+        for folder in (runs_folder / Path(run_id).name for run_id in side.ids):
+            with contextlib.suppress(ResultsError):
+                run = StoredRun(read_manifest(folder), folder)
+                if run.manifest.kind != "drill" and (result := run.result()) is not None:
+                    histograms.append(result.outcome.histogram)
+        return replace(side, histograms=tuple(histograms))
+
+    return replace(comparison, old=completed(comparison.old), new=completed(comparison.new))
+
+
+def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
+    return render_pages([comparison_page(comparisons, problems)], format)
+
+
+def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
+    """Group the runs by label (if labels differ) or else by suite or ``--repeat`` invocation, and compare the first
+    group with each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
+    by_label = len({run.manifest.label for run in runs}) > 1
+    sides: dict[str, list[StoredRun]] = {}
+    for run in runs:
+        label = run.manifest.label if by_label else ""
+        sides.setdefault(label or run.manifest.suite or run.manifest.group or run.id, []).append(run)
+    (name, first), *others = sides.items()
+    comparisons = []
+    problems = []
+    for other_name, other in others:
+        try:
+            compared, left_out = compare_all(first, other, anyway=anyway)
+        except UsageError as error:
+            problems.append(f"{name} and {other_name} are not compared: {error}")
+            continue
+        if len(others) > 1:
+            compared = [replace(row, step=f"{row.step} ({other_name})".lstrip()) for row in compared]
+        comparisons += compared
+        problems += left_out
+    return comparison_page(comparisons, problems) if others else None
+
+
+def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, *, verbose: bool = False) -> Path:
+    """Write a report to the run's folder or, for several runs, to the output folder. Raises ResultsError."""
+    return save_report_text(report_text(store, runs, format, verbose=verbose), store, runs, format, None)
+
+
+def save_report_text(
+    text: str,
+    store: RunStore,
+    runs: Sequence[StoredRun],
+    format: str,
+    path: Path | None,
+    on_earlier_kept: Callable[[Path], None] | None = None,
+) -> Path:
+    """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path. A report of
+    other runs that has the default name is kept, and ``on_earlier_kept`` gets its new path."""
+    if path is None and len(runs) == 1:
+        path = runs[0].folder / FILE_NAMES[format]
+    if path is not None:
+        with replacing(path) as stream:
+            stream.write(text)
+        return path
+    with contextlib.suppress(OSError):  # missing if all runs were named by their directories
+        store.output_dir.mkdir(parents=True, exist_ok=True)
+    path = store.output_dir / FILE_NAMES[format]
+    # runs from different output folders may have the same ID
+    kept = save_shared_report(path, text, [f"{run.id} {run.manifest.started}" for run in runs])
+    if kept is not None and on_earlier_kept is not None:
+        on_earlier_kept(kept)
+    return path
+
+
+def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
+    """Append Markdown to GitHub's job summary and return its path; None outside GitHub. Raises ResultsError."""
+    name = environ.get(STEP_SUMMARY_VARIABLE)
+    if not name:
+        return None
+    path = Path(name)
+    try:
+        with path.open("a", encoding="utf-8") as stream:
+            stream.write(hide_in_output(text) + "\n")
+    except (OSError, ValueError) as error:
+        why = os_error_text(error) if isinstance(error, OSError) else str(error)
+        raise ResultsError(f"{STEP_SUMMARY_VARIABLE}: {one_line(name)} can't be written: {why}") from error
+    return path
+
+
+def write_command_reports(
+    output_dir: Path,
+    formats: Sequence[str],
+    began: float,
+    environ: Mapping[str, str],
+    command: CommandResult,
+    *,
+    verbose: bool = False,
+) -> tuple[CommandResult, list[str]]:
+    """Write the reports of a command that began at this epoch time: one per run for each of ``formats``, or one of all
+    runs where that is a file's name. Return the command, with a finding for each report that could not be written, and
+    status lines."""
+    reports = _CommandReports(RunStore(output_dir), formats, began, command, verbose=verbose)
+    reports.write_all()
+    if reports.command is not command:  # the other reports must not pass
+        reports.write_all()
+    lines = [f"report: {path}" for path in reports.written]
+    try:
+        lines += [
+            f"report: appended to {STEP_SUMMARY_VARIABLE}"
+            for text in reports.job_summaries
+            if append_github_summary(text, environ)
+        ]
+    except ResultsError as error:
+        reports.command = reports.command.with_finding(unsaved_file_finding(str(error)))
+        reports.write_all()
+    return reports.command, lines
+
+
+class _CommandReports:
+    def __init__(
+        self, store: RunStore, formats: Sequence[str], began: float, command: CommandResult, *, verbose: bool
+    ) -> None:
+        self.command = command
+        self.written: list[Path] = []
+        self.job_summaries: list[str] = []
+        """The Markdown texts for GitHub's job summary."""
+        self._store = store
+        self._verbose = verbose
+        self._formats = dict.fromkeys(formats)
+        self._runs: Sequence[StoredRun] = ()
+        with contextlib.suppress(ResultsError):  # without an output folder, the command has failed already
+            self._runs = store.stored(_runs_of_this_process(store.runs(since=began)))
+
+    def write_all(self) -> None:
+        self.written = []
+        self.job_summaries = []
+        for run in self._runs:
+            for format in filter(FILE_NAMES.__contains__, self._formats):
+                self._write([run], format, None)
+        for path in map(Path, self._formats):
+            if file_format := format_of_file(path):
+                with contextlib.suppress(OSError):  # saving names the cause
+                    path.parent.mkdir(parents=True, exist_ok=True)
+                self._write(self._runs, file_format, path)
+
+    def _write(self, runs: Sequence[StoredRun], format: str, path: Path | None) -> None:
+        command = self.command
+        shown_ids = {run.id for run in runs}
+        absent = [part for part in command.parts if saved_id_of_part(part) not in shown_ids]
+        try:
+            pages = led_by_verdict(command, _command_and_pages(self._store, runs)[1], absent)
+            text = render_pages(pages, format, verbose=self._verbose)
+            self.written.append(save_report_text(text, self._store, runs, format, path))
+        except ConfmanTuiError as error:
+            self.command = command.with_finding(unsaved_file_finding(str(error)))
+            return
+        if format == MARKDOWN and (path is None or MARKDOWN not in self._formats):
+            self.job_summaries.append(text)
+
+
+def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:
+    """Return this process's runs in order, except series steps and earlier repeats, which other reports include."""
+    mine = sorted((one for one in runs if one.writer_pid == os.getpid()), key=lambda one: (one.started, one.id))
+    last = {one.group: one.id for one in mine if one.group}
+    return [one for one in mine if not one.parent and last.get(one.group, one.id) == one.id]

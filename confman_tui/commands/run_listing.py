@@ -1,0 +1,327 @@
+"""Formats the list of saved runs, and the details of one run, as text or JSON."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Any
+
+import msgspec
+
+from confman_tui.ab.page import experiment_page
+from confman_tui.ab.result import ExperimentResult
+from confman_tui.commands.run_history import open_history_run
+from confman_tui.commands.run_table import RunCells, run_table_lines
+from confman_tui.core.text.numbers import count, counted, milliseconds, rate, seconds
+from confman_tui.hunt.page import hunt_page
+from confman_tui.hunt.result import HuntResult
+from confman_tui.presentation.building.command_pages import led_by_verdict
+from confman_tui.presentation.building.headline import TONE_BY_STATE
+from confman_tui.presentation.building.saved import command_of, saved_page, suite_page
+from confman_tui.presentation.page import ResultPage, Section
+from confman_tui.presentation.renderers.plain_text import render_text, section_lines
+from confman_tui.presentation.tables.table import Table
+from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
+from confman_tui.results.command import CommandResult
+from confman_tui.results.formatting import iso, one_line
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.number import duration, format_number
+from confman_tui.results.related_runs import (
+    EXPERIMENT,
+    HUNT,
+    collapsed_steps,
+    step_count_text,
+    step_noun,
+    step_setting_text,
+)
+from confman_tui.results.suites import Suite, suites_among
+from confman_tui.results.verdict import State, label_of
+from confman_tui.settings import Settings
+from confman_tui.settings.options.demo import timing_text
+from confman_tui.settings.setting import PROGRAM
+from confman_tui.storage.files.drill_files import with_election_records
+from confman_tui.storage.files.election_files import election_document, outage_document
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.storage.files.series_files import series_document
+from confman_tui.storage.runs.early_elections import EarlyElections
+from confman_tui.storage.runs.loader import open_run
+from confman_tui.storage.runs.run_data import RunData, load_with_earlier_repeats, run_data_of
+from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
+from confman_tui.wording.finding_text import finding_text
+
+METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
+    "req/s": ("rps", rate),
+    "p99 ms": ("p99_us", milliseconds),
+    "failed": ("failed", count),
+    "elections": ("elections", count),
+    "downtime": ("longest_without_writes_s", seconds),
+    "lost": ("lost", count),
+}
+"""The `ManifestMetrics` field and its formatter, by column title."""
+_TONES = {state.value: tone for state, tone in TONE_BY_STATE.items()}
+
+
+def list_runs(store: RunStore, settings: Settings) -> str:
+    runs = store.runs(settings.scenario_names, settings.since, settings.label)
+    if settings.json:
+        document: dict[str, Any] = {"runs": [msgspec.to_builtins(one) for one in runs]}
+        if store.problems:
+            document["problems"] = list(store.problems)
+        return json.dumps(document, indent=2)
+    if not runs:
+        chosen = settings.scenario_names or settings.label is not None or settings.since is not None
+        lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are saved in {store.output_dir}"]
+    else:
+        lines = _run_list_lines(runs)
+    return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
+
+
+def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
+    folded = collapsed_steps(runs)
+    hidden = {step.id for steps in folded.values() for step in steps}
+    suites = {run.id: suite for suite in suites_among(runs) if len(suite.last_repeats) > 1 for run in suite.runs}
+    rows = []
+    for run in runs:
+        if (suite := suites.get(run.id)) is not None:
+            rows += _suite_rows(suite) if run.id == suite.runs[-1].id else []
+        elif run.id not in hidden:
+            steps = step_count_text(run, len(folded[run.id])) if run.id in folded else ""
+            rows.append(_row_of(run, _origin_cells(run), steps))
+    lines = run_table_lines("run", rows)
+    if suites:
+        lines.append("a suite's row has the speed of its fastest scenario")
+    if folded:
+        lines.append(f"`{PROGRAM} runs show ID` lists the steps or trials of a row")
+    return lines
+
+
+def _suite_rows(suite: Suite) -> list[RunCells]:
+    """Return the suite's own row, and those of its runs indented below it."""
+    listed = suite.listed_as
+    texts = _origin_cells(listed) | {"commit": listed.git_commit[:7]}
+    heading = _row_of(listed, texts, counted(len(suite.last_repeats), "scenario"))
+    rows = [_row_of(run, _origin_cells(run)) for run in suite.runs]
+    return [heading, *(replace(row, id=f"  {row.id}") for row in rows)]
+
+
+def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
+    """Format the steps of a series, or the trials of a capacity search, as a table with one row each."""
+    rows = [_row_of(one, {"at": step_setting_text(one, series)}) for one in steps]
+    return "\n".join(run_table_lines(step_noun(series), rows))
+
+
+def _origin_cells(run: Manifest) -> dict[str, str]:
+    cluster = run.cluster
+    is_demo = cluster.demo and not cluster.launch
+    return {
+        "label": run.label,
+        "commit": "",
+        "system": f"demo {cluster.system}" if is_demo else cluster.system,
+        "cluster": "" if is_demo else cluster.name,
+    }
+
+
+def metric_text(run: Manifest, title: str) -> str:
+    """Return the run's value in this column of `METRIC_COLUMNS`."""
+    field, written = METRIC_COLUMNS[title]
+    value = getattr(run.metrics, field)
+    if written is seconds and value:
+        return format_number(duration(value, unfinished=run.metrics.downtime_unfinished))
+    return written(value)
+
+
+def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
+    return RunCells(
+        id=one_line(run.id, 200),
+        texts=texts,
+        numbers={title: metric_text(run, title) for title in METRIC_COLUMNS},
+        unremarkable=frozenset(
+            title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.metrics, field)
+        ),
+        verdict=run_state_text(run) + (f" ({steps})" if steps else ""),
+        tone=_TONES.get(run.listed_metrics.state, "plain") if run.complete else "warn",
+        short_verdict=_short_state_text(run),
+    )
+
+
+def _short_state_text(run: Manifest) -> str:
+    state = run.listed_metrics.state
+    if not (run.complete and state) or (run.kind in (EXPERIMENT, HUNT) and state == State.PASSED):
+        return run_state_text(run)
+    return "warnings" if state == State.PASSED_WITH_WARNINGS else label_of(state)
+
+
+def run_state_text(run: Manifest) -> str:
+    metrics = run.listed_metrics
+    if metrics.state == State.OVER_LIMIT:
+        return metrics.state
+    if run.complete and run.kind in (EXPERIMENT, HUNT) and metrics.state != State.FAILED:
+        return "; ".join(map(metrics.label, dict.fromkeys((metrics.verdict, *metrics.reasons))))
+    if run.complete:
+        return (
+            ": ".join(map(metrics.label, [metrics.state, *metrics.reasons[:1]]))
+            or metrics.label(metrics.verdict)
+            or "-"
+        )
+    return "in progress" if is_in_progress(run) else "aborted"
+
+
+def run_details_text(run: StoredRun, *, verbose: bool = False) -> str:
+    """Return the run's result, and below it how it was made. ``verbose`` adds the diagnostics."""
+    terminal = terminal_of(sys.stdout)
+    page = _page_of(run, verbose=verbose)
+    if not verbose:
+        page = page.without_diagnostics()
+    screen = terminal or PLAIN
+    origin = section_lines(Section(run_details_table(run)), min(screen.width, MAX_TABLE_WIDTH))
+    return f"{render_text([replace(page, footer=())], terminal)}\n\n{screen.render(origin)}"
+
+
+def page_of_suite(store: RunStore, suite: Suite) -> ResultPage:
+    command = command_of([load_with_earlier_repeats(run) for run in store.stored(suite.last_repeats.values())])
+    return led_by_verdict(command, [suite_page(suite.id, command)])[0]
+
+
+def suite_details_text(store: RunStore, suite: Suite, *, verbose: bool = False) -> str:
+    """Return the summary of the suite's scenarios, and below it the IDs of its runs."""
+    page = page_of_suite(store, suite)
+    page = page if verbose else page.brief("--verbose")
+    runs = run_table_lines("run", [_row_of(run, _origin_cells(run)) for run in suite.runs])
+    return "\n".join([render_text([replace(page, footer=())], terminal_of(sys.stdout)), "", *runs])
+
+
+def suite_details_json(suite: Suite) -> str:
+    return json.dumps({"suite": suite.id, "runs": msgspec.to_builtins(suite.runs)}, indent=2)
+
+
+def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
+    if run.manifest.kind not in (EXPERIMENT, HUNT):
+        return _page_of_run_data(load_with_earlier_repeats(run))
+    opened = open_history_run(run)
+    if opened.experiment is not None:
+        result = ExperimentResult(opened.experiment)
+        command = CommandResult((result,), run.command_findings)
+        page = experiment_page(result) if verbose else experiment_page(result).brief("")
+    elif opened.hunt is not None:
+        command = CommandResult((HuntResult(opened.hunt),), run.command_findings)
+        page = hunt_page(HuntResult(opened.hunt))
+    else:  # its file can't be read
+        return _page_of_run_data(run_data_of(opened))
+    return led_by_verdict(command, [page])[0]
+
+
+def _page_of_run_data(data: RunData) -> ResultPage:
+    return led_by_verdict(command_of([data]), [saved_page(data)])[0]
+
+
+def run_details_json(run: StoredRun) -> str:
+    document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
+    early = EarlyElections(run.folder)
+    try:
+        result = run.result()
+        series = run.series()
+        document["result"] = None if result is None else scenario_document(early.in_result(result))
+        document["series"] = None if series is None else series_document(early.in_series(series))
+        document["drill"] = run.document("drill.json")
+        document["experiment"] = run.document("experiment.json")
+        document["hunt"] = run.document("hunt.json")
+        if (drill := run.drill()) is not None:
+            document["drill"] = with_election_records(document["drill"], early.in_drill(drill))
+        if result is None and (run.manifest.kind == "watch" or not run.manifest.complete):
+            document |= _recorded_incidents_document(run)
+    except ResultsError as error:
+        document["problems"] = [str(error)]
+    return json.dumps(document, indent=2)
+
+
+def _recorded_incidents_document(run: StoredRun) -> dict[str, Any]:
+    """Serialize the elections and outages of a watch, or of a run that was cut off: only their events have them."""
+    opened = open_run(run)
+    timeline = opened.run_timeline()
+    names = timeline.node_names
+    end = run.manifest.ended or (timeline.watched.view.at if timeline.watched.view else run.manifest.started)
+    outages = timeline.outages(run.manifest.started, end)
+    diagnosed = (opened.early_elections.with_diagnosis(outage, timeline.elections) for outage in outages)
+    return {
+        "elections": [election_document(election, names=names) for election in timeline.elections],
+        "open_election": timeline.open_election and election_document(timeline.open_election, names),
+        "outages": [outage_document(outage, names) for outage in diagnosed],
+        **({"problems": list(opened.problems)} if opened.problems else {}),
+    }
+
+
+def run_details_table(run: StoredRun) -> Table:
+    manifest = run.manifest
+    watch = manifest.watch
+    has_ended = manifest.duration_s is not None and manifest.ended is not None
+    notes = []
+    if manifest.has_newer_schema:
+        notes.append("a newer version of confman-tui made this run: there may be more than is shown here")
+    return Table.of_pairs(
+        "Saved run",
+        ("run", manifest.id),
+        ("label", manifest.label),
+        ("what", _load_text(manifest)),
+        ("state", run_state_text(manifest)),
+        ("command", "; ".join(map(finding_text, run.command_findings))),
+        ("began", iso(manifest.started, "seconds")),
+        ("lasted", has_ended and f"{manifest.duration_s:.1f} s"),
+        ("repeat", manifest.repeats > 1 and f"{manifest.repeat} of {manifest.repeats}"),
+        ("part of", manifest.parent or manifest.suite),
+        ("sample", manifest.sample),
+        ("keys", manifest.entries_before is not None and f"{manifest.entries_before:,} at start"),
+        ("payload", manifest.payload_bytes and f"{manifest.payload_bytes:,} bytes {manifest.payload_kind or ''}"),
+        ("workers", manifest.workers),
+        ("watch", watch and polling_text(watch.poll_s, watch.alert_s, watch.probe_s)),
+        ("reads to", manifest.reads),
+        ("writes to", manifest.writes),
+        ("cluster", _cluster_text(manifest)),
+        ("machine", _machine_text(manifest)),
+        ("versions", ", ".join(f"{name} {version}" for name, version in manifest.versions.items())),
+        ("git", _commit_text(manifest)),
+        ("files", str(run.folder)),
+        notes=notes,
+    )
+
+
+def _load_text(run: Manifest) -> str:
+    parts = [f"{run.kind}: {run.scenario}"]
+    if run.tier:
+        parts.append(f"tier {run.tier}")
+    if run.rate is not None:
+        parts.append(f"{run.rate:g} requests/s")
+    elif run.users:
+        parts.append(f"{run.users} users")
+    return ", ".join(parts)
+
+
+def _cluster_text(run: Manifest) -> str:
+    cluster = run.cluster
+    origin = "demo cluster" if cluster.demo else cluster.context
+    parts = (
+        f"launched from {cluster.launch}" if cluster.launch else origin,
+        *cluster.launch_env,
+        {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync],
+        "kills lose unsynced data" if cluster.lose_unsynced else "",
+        timing_text(cluster.election_timeout_ms, cluster.heartbeat_ms, cluster.rtt_ms),
+        f"{cluster.system} {cluster.server_version}".strip(),
+        *cluster.nodes,
+    )
+    return ", ".join(filter(None, parts))
+
+
+def _machine_text(run: Manifest) -> str:
+    machine = run.machine
+    cores = f"{machine.cores} cores" if machine.cores else ""
+    memory = f"{machine.memory_bytes / 1024**3:.1f} GB" if machine.memory_bytes else ""
+    return ", ".join(filter(None, (cores, machine.model, memory, machine.kernel)))
+
+
+def _commit_text(run: Manifest) -> str:
+    if not run.git_commit:
+        return ""
+    return " on ".join(filter(None, (run.git_commit[:12], run.git_branch)))

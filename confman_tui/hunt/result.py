@@ -1,0 +1,116 @@
+"""The result of a hunt: its violation, the command that repeats it, and its verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.history.finding import Finding
+from confman_tui.hunt.coverage import checked_operations_in
+from confman_tui.hunt.model import Hunt, HuntTrial, Violation, ViolationKind
+from confman_tui.hunt.seen import SeenViolation, with_best_setup
+from confman_tui.results.reasons.statements import NoTrialCounted, OperationsNotChecked, PatternsNotTried
+from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
+
+HUNT_WAS_STOPPED = "the hunt was stopped"
+"""Why the running trial does not count, and why the patterns after it were not tried."""
+_CRASHED_AT_START = "a node crashed while the cluster started"
+
+
+@dataclass(frozen=True)
+class HuntResult:
+    """A hunt with what follows from its trials. It depends on them alone, so a saved one reads the same."""
+
+    hunt: Hunt
+
+    @property
+    def run_id(self) -> str:
+        return self.hunt.run_id
+
+    @property
+    def kind(self) -> ViolationKind | None:
+        """The worst kind of violation that the search has found. It decides the exit code."""
+        return next(iter(self.hunt.found_kinds), None)
+
+    @cached_property
+    def main(self) -> SeenViolation | None:
+        """That kind with the setup of the final command."""
+        if self.kind is None or self.hunt.smallest is None:
+            return None
+        seen = SeenViolation(self.hunt, self.kind, self.hunt.smallest)
+        return seen if seen.failed_runs else None
+
+    @cached_property
+    def others(self) -> list[SeenViolation]:
+        """Each other kind that any trial has shown, the worst first."""
+        kinds = (kind for kind in ViolationKind if kind is not self.kind and self.hunt.trials_showing(kind))
+        return [with_best_setup(self.hunt, kind) for kind in kinds]
+
+    @property
+    def all_seen(self) -> list[SeenViolation]:
+        return [] if self.main is None else [self.main, *self.others]
+
+    @property
+    def shown_trial(self) -> HuntTrial | None:
+        return None if self.main is None else self.main.shown_trial
+
+    @property
+    def violation(self) -> Violation | None:
+        return None if self.main is None else self.main.violation
+
+    @property
+    def reproduce(self) -> tuple[str, ...]:
+        return () if self.shown_trial is None else self.shown_trial.command
+
+    @property
+    def counted_trials(self) -> list[HuntTrial]:
+        """The trials of the search that show something."""
+        return [trial for trial in self.hunt.search_trials if not trial.why_not_counted]
+
+    @property
+    def checked_operations(self) -> list[str] | None:
+        """The operations that succeeded in a trial that counts; None in a hunt that did not record them."""
+        return checked_operations_in([trial for trial in self.counted_trials if trial.run_id])
+
+    @property
+    def patterns_without_trial(self) -> list[str]:
+        """The planned patterns of which no trial counts."""
+        tried = {trial.pattern for trial in self.counted_trials if not trial.has_crashed_at_start}
+        return [name for name in self.hunt.planned_patterns if name not in tried]
+
+    @cached_property
+    def verdict(self) -> Verdict:
+        troubles = list(map(Finding.of_saved_reason, self.hunt.troubles))
+        if self.violation is None:
+            return verdict_of_reasons(reasons_of([*troubles, *self._findings_on_the_search()]))
+        # Whatever ends the hunt, the violation was seen.
+        troubles = [
+            trouble.as_warning() if trouble.exit_code == EXIT_INCONCLUSIVE else trouble
+            for trouble in troubles
+            if trouble.exit_code != EXIT_INTERRUPTED
+        ]
+        if self.hunt.keep_going:
+            troubles += self._findings_on_the_search()
+        return verdict_of_reasons(reasons_of([self.violation.finding, *troubles]))
+
+    def _findings_on_the_search(self) -> Iterator[Finding]:
+        hunt = self.hunt
+        if not self.counted_trials:
+            latest = hunt.trials[-1].why_not_counted if hunt.trials else None
+            yield Finding.of_statement(EXIT_INCONCLUSIVE, NoTrialCounted(trials=len(hunt.trials), why=latest))
+            return
+        checked = self.checked_operations
+        if checked and (unchecked := sorted(set(hunt.operations) - set(checked))):
+            yield Finding.of_statement(EXIT_OK, OperationsNotChecked(subject=", ".join(unchecked)))
+        names_by_reason: dict[str, list[str]] = {}
+        for name in self.patterns_without_trial:
+            reasons = [trial.why_not_counted or _CRASHED_AT_START for trial in hunt.trials if trial.pattern == name]
+            unbegun = HUNT_WAS_STOPPED if hunt.was_stopped else "the hunt ended first"
+            names_by_reason.setdefault(reasons[-1] if reasons else unbegun, []).append(name)
+        for left_out in hunt.left_out:
+            if not left_out.is_by_request:
+                names_by_reason.setdefault(left_out.why, []).extend(left_out.patterns)
+        for why, names in names_by_reason.items():
+            yield Finding.of_statement(EXIT_OK, PatternsNotTried(subject=", ".join(names), why=why))

@@ -1,0 +1,142 @@
+"""Turns a finished run on a new cluster into a hunt's trial."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import groupby
+
+from msgspec import structs
+
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.text.numbers import name_list
+from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
+from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, DemoWithoutFsync
+from confman_tui.history.finding import Finding
+from confman_tui.hunt.coverage import checked_operations_of, dropped_bytes_of, undecided_check_of
+from confman_tui.hunt.model import Happening, HuntTrial, Violation, ViolationKind
+from confman_tui.hunt.result import HUNT_WAS_STOPPED
+from confman_tui.hunt.search.failed_nodes import advice_without_run, crashes_in, full_disk_in, taken_port_in
+from confman_tui.hunt.search.proof import logged_lines, narrowed_to
+from confman_tui.hunt.violations import MIN_ACKNOWLEDGED_WRITES, obstacle_in, violations_in
+from confman_tui.presentation.building.advice import advice_for_run
+from confman_tui.presentation.building.checks import shown_finding
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.pauses import pause_text
+from confman_tui.results.timeline.incidents import first_request_at
+from confman_tui.results.timeline.run_timeline import elected_at
+from confman_tui.session.fresh_cluster.fresh_run import FreshRun
+from confman_tui.session.fresh_cluster.pause_watch import Pause
+from confman_tui.session.saving.node_data import CHECK as NODE_DATA
+from confman_tui.settings.faults.kinds import format_fault
+from confman_tui.settings.faults.patterns import RANDOM
+from confman_tui.wording.finding_text import finding_text
+
+_MAX_VIOLATION_TIMES = 2
+
+
+def concluded_trial(trial: HuntTrial, fresh: FreshRun, pause: Pause | None = None) -> HuntTrial:
+    """Return the trial with what its run has shown. ``pause`` is set if this program stood still meanwhile."""
+    command = fresh.session.result
+    run = command.scenarios[0] if command.scenarios else None
+    names = NodeNames({**fresh.node_names, **command.node_names, **(run.node_names if run else {})})
+    found = {} if run is None else violations_in(run)
+    taken_port = taken_port_in(fresh)
+    if pause is not None or taken_port or not fresh.finished:
+        found.pop(ViolationKind.NO_RECOVERY, None)
+        found.pop(ViolationKind.FAILING_OPERATION, None)
+    found |= crashes_in(fresh)
+    if full_disk := full_disk_in(fresh, run):
+        found.clear()
+    violations = tuple(_violation(kind, found[kind], fresh, run, names) for kind in ViolationKind if kind in found)
+    if run is None:
+        violations = tuple(structs.replace(crash, advice=advice_without_run(fresh)) for crash in violations)
+    trial = structs.replace(trial, violations=violations, on_busy_machine=fresh.is_on_busy_machine)
+    if not violations:
+        why = _why_not_counted(trial, fresh, run, names) if pause is None else pause_text(*pause)
+        trial = structs.replace(trial, why_not_counted=full_disk or taken_port or why)
+    if run is None:
+        return trial
+    trial = structs.replace(
+        trial,
+        run_id=run.run_id,
+        acknowledged_writes=run.outcome.writes_ok,
+        other_writes=_other_writes(run),
+        checked_operations=checked_operations_of(run),
+        dropped_bytes=dropped_bytes_of(run),
+    )
+    if not violations:
+        coverage = "" if run.verification is None else names.in_quoted_text(run.verification.note)
+        return structs.replace(trial, notes=(coverage,) if coverage else ())
+    happenings = _happenings(run, violations[0].finding, names)
+    notes = _notes_on_files(run, violations[0].kind, names)
+    return structs.replace(trial, happenings=happenings, notes=notes, kept_data=run.node_data)
+
+
+def _other_writes(run: ScenarioResult) -> int:
+    read_back = run.verification
+    return 0 if read_back is None else read_back.seeded + read_back.by_probe
+
+
+def _violation(
+    kind: ViolationKind, finding: Finding, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames
+) -> Violation:
+    if (narrowed := narrowed_to(kind, finding, names)) is not None:
+        return Violation(kind, replace(narrowed, statements=()), advice_for_run(narrowed, run))
+    shown = shown_finding(finding, [] if run is None else [run], names)
+    logged: tuple[Happening, ...] = ()
+    if run is not None:
+        logged = logged_lines(finding, fresh.node_log.lines(), run, names)
+    return Violation(kind, replace(shown, statements=(), other_examples=()), advice_for_run(finding, run), logged)
+
+
+def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames) -> str:
+    if (error := fresh.start_error or fresh.error) is not None:
+        return str(error)
+    if run is None or not fresh.finished:
+        return HUNT_WAS_STOPPED
+    if (obstacle := obstacle_in(run, needs_every_fault=trial.pattern != RANDOM)) is not None:
+        first = replace(obstacle, statements=obstacle.statements[:1])
+        return finding_text(first, names)
+    if (undecided := undecided_check_of(run)) is not None:
+        return f"the check of {undecided.check} was undecided: {finding_text(undecided, names)}"
+    if run.outcome.writes_ok < MIN_ACKNOWLEDGED_WRITES:
+        return f"only {run.outcome.writes_ok} of the load's writes were acknowledged"
+    return ""
+
+
+def _notes_on_files(run: ScenarioResult, violation: ViolationKind, names: NodeNames) -> tuple[str, ...]:
+    findings = [found for found in run.findings if found.check in (UNSYNCED_DATA, NODE_DATA)]
+    if violation is ViolationKind.CRASH:  # a demo node's exit reason says that it does not fsync
+        findings = [_without_blame_on_demo(found) for found in findings]
+    return tuple(
+        f"{found.check}: {finding_text(found, names)}" for found in findings if found != POWER_CUT_KEPT_UNSYNCED
+    )
+
+
+def _without_blame_on_demo(finding: Finding) -> Finding:
+    kept = (statement for statement in finding.statements if statement.kind != DemoWithoutFsync.kind)
+    return replace(finding, statements=tuple(kept))
+
+
+def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tuple[Happening, ...]:
+    started = first_request_at(run)
+    first_leader = run.elections[0].old_leader if run.elections else None
+    happenings = [Happening(0.0, f"{names(first_leader)} leads")] if first_leader else []
+    happenings += _faults_of(run, names)
+    for election in run.elections:
+        if election.new_leader is not None and not election.stalled:
+            term = "" if election.term_after is None else f" in term {election.term_after}"
+            happenings.append(Happening(elected_at(election) - started, f"{names(election.new_leader)} leads{term}"))
+    bars = [bar for bar in violation.evidence.bars if bar.violation]
+    happenings += (Happening(bar.start - started, f"✗ {bar.lane}: {bar.label}") for bar in bars[:_MAX_VIOLATION_TIMES])
+    return tuple(sorted(happenings, key=lambda happening: happening.at_s))
+
+
+def _faults_of(run: ScenarioResult, names: NodeNames) -> Iterator[Happening]:
+    """Yield the faults and undos that took place, with one line for all the nodes of a step."""
+    done = (fault for fault in run.faults if not fault.not_done)
+    for (kind, _), group in groupby(done, lambda fault: (fault.kind, fault.step)):
+        first, *others = group
+        nodes = name_list(names(fault.node) for fault in (first, *others))
+        yield Happening(first.offset_s, format_fault(kind, nodes, first.amount, first.peer and names(first.peer)))

@@ -1,0 +1,1 @@
+"""Runs one session on a new cluster, as a sample of ``ab`` and a trial of ``hunt`` do."""
