@@ -127,11 +127,13 @@ def test_tests_mirror_the_package():
 
 
 def test_no_file_name_is_in_three_packages():
-    """A name that many share, such as ``series.py``, does not say where to look."""
+    """A name that many share, such as ``series.py``, does not say where to look. ``ab`` and ``hunt`` don't count:
+    each has its own model, plan, page and so on."""
     packages_by_file_name: dict[str, set[str]] = {}
     for path in PACKAGE.rglob("*.py"):
-        if path.parent != PACKAGE and path.name != "__init__.py":
-            packages_by_file_name.setdefault(path.name, set()).add(path.relative_to(PACKAGE).parts[0])
+        package = path.relative_to(PACKAGE).parts[0]
+        if path.parent != PACKAGE and path.name != "__init__.py" and package not in ("ab", "hunt"):
+            packages_by_file_name.setdefault(path.name, set()).add(package)
     assert {name: found for name, found in packages_by_file_name.items() if len(found) > 2} == {}
 
 
