@@ -113,7 +113,7 @@ def _parse_command_line(words: Sequence[str]) -> ParsedCommandLine:
         raise
 
 
-def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:
+def make_local_cluster(settings: Settings) -> DemoCluster | LaunchedCluster:
     """Create the demo cluster or the launched one, without starting it; raises UsageError. Their modules are imported
     only here."""
     cluster = _new_local_cluster(settings)
@@ -187,7 +187,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     if settings.command == DEMO:
         from confman_tui.demo.foreground import run_foreground
 
-        return run_foreground(make_demo(settings), try_print, settings.demo_timing)
+        return run_foreground(make_local_cluster(settings), try_print, settings.demo_timing)
     if settings.command == WORKER:
         from confman_tui.load.workers.foreground import run_worker
 
@@ -204,17 +204,17 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.tui.live_command import run_live_command
 
         _check_key_bindings(resolved)
-        return run_live_command(resolved, make_demo)
+        return run_live_command(resolved, make_local_cluster)
     if settings.command == STATUS:
         with collector_paused():
             from confman_tui.headless_status import run_status
 
-        return run_status(settings, make_demo)
+        return run_status(settings, make_local_cluster)
     if settings.headless or traits.front_end is not FrontEnd.DASHBOARD or (traits.streams_events and settings.json):
         with collector_paused():
             from confman_tui import headless
 
-        return headless.run_command(settings, make_demo)
+        return headless.run_command(settings, make_local_cluster)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         raise errors.UsageError("the dashboard needs a terminal, and this is not one: use --headless")
     check_terminal_supports_tui(os.environ)
@@ -227,7 +227,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.tui.startup import run_interactive
 
     return run_interactive(
-        resolved, make_demo, partial(_plan_experiment_of_form, flags), partial(_plan_hunt_of_form, flags)
+        resolved, make_local_cluster, partial(_plan_experiment_of_form, flags), partial(_plan_hunt_of_form, flags)
     )
 
 
@@ -256,11 +256,11 @@ def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
     if _shows_live_view(settings):
         from confman_tui.tui.interactive import run_live_runner
 
-        return run_live_runner(plan, make_demo)
+        return run_live_runner(plan, make_local_cluster)
     with collector_paused():
         from confman_tui.headless import run_experiment
 
-    return run_experiment(plan, make_demo)
+    return run_experiment(plan, make_local_cluster)
 
 
 def checked_hunt_plan(resolved: ResolvedSettings) -> HuntPlan:
@@ -284,11 +284,11 @@ def _run_hunt(resolved: ResolvedSettings) -> int:
     if _shows_live_view(resolved.settings):
         from confman_tui.tui.interactive import run_live_runner
 
-        return run_live_runner(plan, make_demo)
+        return run_live_runner(plan, make_local_cluster)
     with collector_paused():
         from confman_tui.headless import run_hunt
 
-    return run_hunt(plan, make_demo)
+    return run_hunt(plan, make_local_cluster)
 
 
 def _check_threads_for(settings: Settings) -> None:

@@ -40,7 +40,7 @@ from confman_tui.printing.watch_lines import summary_json_line
 from confman_tui.results.command import CommandResult, PartWithVerdict
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Event, NoticeGiven
 from confman_tui.session.opening import connect, open_cluster
 from confman_tui.session.running import changes
@@ -83,7 +83,7 @@ class SessionTask(msgspec.Struct, frozen=True):
     """Gives what is printed once the session is closed, and the verdict is final."""
 
 
-TaskRunner = Callable[[Settings, MakeDemo, SessionTask, Printer], int]
+TaskRunner = Callable[[Settings, MakeLocalCluster, SessionTask, Printer], int]
 """Runs a task on a new session, and returns the exit code."""
 
 
@@ -121,8 +121,8 @@ def _handling_signals(session: Session, task: SessionTask, printer: Printer) -> 
         yield
 
 
-def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer) -> int:
-    return event_loop.run(run_in_session(session_for(settings, printer, make_demo), task, printer))
+def _run_task(settings: Settings, make_local_cluster: MakeLocalCluster, task: SessionTask, printer: Printer) -> int:
+    return event_loop.run(run_in_session(session_for(settings, printer, make_local_cluster), task, printer))
 
 
 async def run_in_session(session: Session, task: SessionTask, printer: Printer) -> int:
@@ -200,7 +200,7 @@ def _save_and_report(settings: Settings, started_at: float, result: CommandResul
 
 def _run_measurement(
     settings: Settings,
-    make_demo: MakeDemo,
+    make_local_cluster: MakeLocalCluster,
     measure: Callable[[Session], Awaitable[object]],
     printer: Printer | None,
     run_task: TaskRunner,
@@ -215,7 +215,7 @@ def _run_measurement(
             session.tree.add_finding(Finding.of_reason(errors.EXIT_NO_SUCCESS, Reason.ERROR, "nothing was run"))
 
     task = SessionTask(work, _measurement_output)
-    return run_task(settings, make_demo, task, printer or _measurement_printer(settings))
+    return run_task(settings, make_local_cluster, task, printer or _measurement_printer(settings))
 
 
 def _measurement_output(session: Session) -> CommandOutput | None:
@@ -256,36 +256,51 @@ def _comparison_with_previous_suite(session: Session) -> ResultPage | None:
 
 
 def run_headless(
-    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+    settings: Settings,
+    make_local_cluster: MakeLocalCluster,
+    printer: Printer | None = None,
+    run_task: TaskRunner = _run_task,
 ) -> int:
     """Run the selected scenarios in turn. Return the exit code, as all ``run_*`` functions here do."""
     return _run_measurement(
-        settings, make_demo, lambda session: run_scenarios_in_turn(session, settings.scenario_names), printer, run_task
+        settings,
+        make_local_cluster,
+        lambda session: run_scenarios_in_turn(session, settings.scenario_names),
+        printer,
+        run_task,
     )
 
 
-def run_sweep(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
-    return _run_measurement(settings, make_demo, run_session_sweep, None, run_task)
+def run_sweep(settings: Settings, make_local_cluster: MakeLocalCluster, run_task: TaskRunner = _run_task) -> int:
+    return _run_measurement(settings, make_local_cluster, run_session_sweep, None, run_task)
 
 
 def run_capacity(
-    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+    settings: Settings,
+    make_local_cluster: MakeLocalCluster,
+    printer: Printer | None = None,
+    run_task: TaskRunner = _run_task,
 ) -> int:
     from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
 
     wanted = (settings.scenario_names[0], settings.thresholds, settings.step_s)
-    return _run_measurement(settings, make_demo, lambda session: search_capacity(session, *wanted), printer, run_task)
+    return _run_measurement(
+        settings, make_local_cluster, lambda session: search_capacity(session, *wanted), printer, run_task
+    )
 
 
 def run_drill(
-    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
+    settings: Settings,
+    make_local_cluster: MakeLocalCluster,
+    printer: Printer | None = None,
+    run_task: TaskRunner = _run_task,
 ) -> int:
     from confman_tui.session.running.drill import run_drill as run_session_drill
 
-    return _run_measurement(settings, make_demo, run_session_drill, printer, run_task)
+    return _run_measurement(settings, make_local_cluster, run_session_drill, printer, run_task)
 
 
-def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+def run_experiment(plan: ExperimentPlan, make_local_cluster: MakeLocalCluster, printer: Printer | None = None) -> int:
     """Run ``confman-tui ab``, with a line for each sample. Raises UsageError or ClusterError if none can be taken."""
     from confman_tui.ab.runner import ExperimentProgress, ExperimentRunner
     from confman_tui.ab.words import sample_text
@@ -303,13 +318,13 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
             output.print_line(f"{progress.place}: {sample_text(progress.result.experiment, sample)}{left}")
 
     output.print_line(plan.announcement)
-    runner = ExperimentRunner(plan, make_demo, print_progress)
+    runner = ExperimentRunner(plan, make_local_cluster, print_progress)
     return _run_until_signal(
         runner, output, "the finished pairs", lambda result: report_experiment(plan, result, output)
     )
 
 
-def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+def run_hunt(plan: HuntPlan, make_local_cluster: MakeLocalCluster, printer: Printer | None = None) -> int:
     """Run ``confman-tui hunt``, with a line for each trial. Raises UsageError or ClusterError if none can be run."""
     from confman_tui.hunt.search.runner import HuntProgress, HuntRunner
     from confman_tui.hunt.words import trial_line
@@ -330,7 +345,7 @@ def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None
             output.print_line(f"  {event.text}")
 
     output.print_line(plan.announcement)
-    runner = HuntRunner(plan, make_demo, print_progress)
+    runner = HuntRunner(plan, make_local_cluster, print_progress)
     runner.event_sink = print_long_wait
     return _run_until_signal(runner, output, "the result so far", lambda result: report_hunt(plan, result, output))
 
@@ -391,7 +406,7 @@ def _report(
     return command
 
 
-def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
+def run_watch(settings: Settings, make_local_cluster: MakeLocalCluster, run_task: TaskRunner = _run_task) -> int:
     """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed."""
     lines = JsonLinesPrinter() if settings.json else None
 
@@ -430,10 +445,10 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
             pages = [page.brief("") for page in pages]
         return CommandOutput.of_pages(dict, lambda: pages, verbose=True)
 
-    return run_task(settings, make_demo, SessionTask(work, output), lines or Printer(sys.stderr))
+    return run_task(settings, make_local_cluster, SessionTask(work, output), lines or Printer(sys.stderr))
 
 
-def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
+def run_clean(settings: Settings, make_local_cluster: MakeLocalCluster, run_task: TaskRunner = _run_task) -> int:
     """List this program's namespaces on the cluster and, with ``--yes``, remove them."""
 
     async def work(session: Session) -> None:
@@ -454,13 +469,13 @@ def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
         if not session.stops.user_quit.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
-    return run_task(settings, make_demo, SessionTask(work), Printer(sys.stderr))
+    return run_task(settings, make_local_cluster, SessionTask(work), Printer(sys.stderr))
 
 
-def run_command(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
+def run_command(settings: Settings, make_local_cluster: MakeLocalCluster, run_task: TaskRunner = _run_task) -> int:
     """Run the command that the settings name; without one, the selected scenarios."""
     if settings.command == STATUS:
-        return run_status(settings, make_demo)
+        return run_status(settings, make_local_cluster)
     commands: dict[str, Callable[..., int]] = {
         CAPACITY: run_capacity,
         CLEAN: run_clean,
@@ -468,4 +483,4 @@ def run_command(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = 
         SWEEP: run_sweep,
         WATCH: run_watch,
     }
-    return commands.get(settings.command, run_headless)(settings, make_demo, run_task=run_task)
+    return commands.get(settings.command, run_headless)(settings, make_local_cluster, run_task=run_task)

@@ -13,15 +13,17 @@ from confman_tui.core.streams import progress_without_blocking
 from confman_tui.history.finding import Finding
 from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.printing.status import print_status
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.watch.status_session import StatusSession
 from confman_tui.settings import Settings
 
 
-def run_status(settings: Settings, make_demo: MakeDemo, printer: WarningsOnlyPrinter | None = None) -> int:
+def run_status(
+    settings: Settings, make_local_cluster: MakeLocalCluster, printer: WarningsOnlyPrinter | None = None
+) -> int:
     """Print the cluster's health, and return the exit code."""
     printer = printer or WarningsOnlyPrinter(sys.stderr)
-    return event_loop.run(run_status_session(StatusSession(settings, printer, make_demo), printer))
+    return event_loop.run(run_status_session(StatusSession(settings, printer, make_local_cluster), printer))
 
 
 async def run_status_session(session: StatusSession, printer: WarningsOnlyPrinter) -> int:

@@ -11,7 +11,7 @@ from confman_tui.ab.model import FORMAT_VERSION, Experiment
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.metrics import BY_NAME
-from confman_tui.results.related_runs import EXPERIMENT
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, with_legacy_reasons_fixed
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import StoredRun
@@ -45,12 +45,12 @@ def _with_legacy_reasons_fixed(experiment: Experiment) -> Experiment:
 
 def saved_experiment(run: StoredRun) -> Experiment | None:
     """Read the experiment that ``run`` is; None for a run of another kind. Raises ResultsError."""
-    return read_experiment(run.folder) if run.manifest.kind == EXPERIMENT else None
+    return read_experiment(run.folder) if run.manifest.kind is RunKind.EXPERIMENT else None
 
 
 def with_current_answer(manifest: Manifest, folder: Path) -> Manifest:
     """Replace the verdict in the manifest of an experiment of 0.5.0, which answered by other rules."""
-    if manifest.kind == EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
+    if manifest.kind is RunKind.EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
         with contextlib.suppress(ResultsError):
             verdict = ExperimentResult(read_experiment(folder)).listed_verdict
             return msgspec.structs.replace(manifest, metrics=msgspec.structs.replace(manifest.metrics, **verdict))

@@ -24,10 +24,10 @@ from confman_tui.core.errors import (
     Reason,
 )
 from confman_tui.results.command import CommandResult
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
-from confman_tui.session.fresh_cluster.pause_watch import PauseWatch
+from confman_tui.session.fresh_cluster.pause_detector import PauseDetector
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 from confman_tui.wording.of_runs import busy_machine_warning
 
@@ -60,7 +60,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
     def __init__(
         self,
         plan: ExperimentPlan,
-        make_demo: MakeDemo,
+        make_local_cluster: MakeLocalCluster,
         report: Callable[[ExperimentProgress], None],
         chance: Random | None = None,
     ) -> None:
@@ -68,7 +68,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         self._was_busy = False
         self.result = ExperimentResult(plan.experiment)
         self._plan = plan
-        self._make_demo = make_demo
+        self._make_local_cluster = make_local_cluster
         self._report = report
         self._chance = chance or Random()
         self._pair = 1
@@ -121,16 +121,18 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         self._sample_began = now()
         settings = self._plan.sides[self._side].settings
         name = f"{self._side}{self._pair}"
-        taker = SampleTaker(self._plan.experiment, settings, self._on_event, self._make_demo, folder.path / name)
+        taker = SampleTaker(
+            self._plan.experiment, settings, self._on_event, self._make_local_cluster, folder.path / name
+        )
         self._session = taker.session
         taker.session.saver.add_run_fields(parent=folder.id, sample=name)
         self._report_progress()
         try:
-            with PauseWatch() as watch:
+            with PauseDetector() as pauses:
                 await taker.take()
         finally:
             self._session = None
-        pause = watch.pause_on(taker.machine) or taker.standstill_of_load
+        pause = pauses.pause_on(taker.machine) or taker.standstill_of_load
         was_stopped = self._is_over
         is_valid = not self._has_changed(self._side) and pause is None
         reasons = taker.reasons(is_valid=is_valid)

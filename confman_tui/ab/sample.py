@@ -11,21 +11,21 @@ from confman_tui.checks.data_location import full_disk_finding
 from confman_tui.core import errors
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.machine.file_systems import file_system_of
-from confman_tui.faults.control import DemoControl
+from confman_tui.faults.control import LocalClusterControl
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.metrics import BY_NAME, lower_bounds_in
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.pauses import Disturbance
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tree import saved_id_of
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Sink
 from confman_tui.session.fresh_cluster.fresh_run import FreshRun
-from confman_tui.session.fresh_cluster.pause_watch import Pause
+from confman_tui.session.fresh_cluster.pause_detector import Pause
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.wording.finding_text import worded
@@ -40,16 +40,16 @@ _UNPLANNED_INCIDENT = ExitReason(
 
 class SampleTaker(FreshRun):
     def __init__(
-        self, experiment: Experiment, settings: Settings, emit: Sink, make_demo: MakeDemo, folder: Path
+        self, experiment: Experiment, settings: Settings, emit: Sink, make_local_cluster: MakeLocalCluster, folder: Path
     ) -> None:
         """The nodes' logs go below ``folder`` if one of them crashes."""
-        super().__init__(settings, emit, make_demo, folder)
+        super().__init__(settings, emit, make_local_cluster, folder)
         self.log_mentions: dict[str, str] = {}
         """A line of the nodes' logs for each variable that differs between the sides and is named there."""
         self.file_system = ""
         self._experiment = experiment
 
-    def _inspect(self, nodes: DemoControl) -> None:
+    def _inspect(self, nodes: LocalClusterControl) -> None:
         super()._inspect(nodes)
         folders = list(nodes.node_folders.values())
         self.file_system = file_system_of(folders[0]).name if folders else ""
@@ -133,7 +133,7 @@ class SampleTaker(FreshRun):
         return tuple(reasons)
 
 
-def _worst_of_rounds(drill: DrillEnded) -> MetricValues:
+def _worst_of_rounds(drill: DrillResult) -> MetricValues:
     """Return the round's metrics or, of a rolling restart's rounds, the longest times; none if one was not checked."""
     if not (drill.rounds and all(round_.judged for round_ in drill.rounds)):
         return {}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.ab.json_file import FILE_NAME
 from confman_tui.ab.plan import ExperimentPlan
 from confman_tui.ab.result import ExperimentResult
-from confman_tui.results.related_runs import EXPERIMENT
+from confman_tui.results.run_kind import RunKind
 from confman_tui.session.fresh_cluster.parent_folder import ParentFolder
 from confman_tui.settings.command_table import AB
 from confman_tui.storage.files.formats import write_json
@@ -19,7 +19,7 @@ class ExperimentFolder(ParentFolder):
         scenario = loads[0].name if len(loads) == 1 else ""
         name = f"{scenario}-{AB}" if scenario else AB
         fields = {"of_scenario": scenario, "tier": plan.settings.tier, "warmup_s": plan.experiment.warmup_s}
-        super().__init__(plan.settings, EXPERIMENT, name, started, **fields)
+        super().__init__(plan.settings, RunKind.EXPERIMENT, name, started, **fields)
 
     def save(self, result: ExperimentResult, *, ended: float | None) -> None:
         """Save the samples so far, so that they outlast a kill, and with ``ended`` mark the experiment complete."""

@@ -17,12 +17,12 @@ from confman_tui.api.node_steps import STEPS, NodeSteps
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core import errors
-from confman_tui.faults.control import DemoControl
+from confman_tui.faults.control import LocalClusterControl
 from confman_tui.launch.process_cluster import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.results.verdict import Verdict
-from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.cluster_access.identify import nodes_of
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.command_table import AB, BENCH, CAPACITY, COMMANDS, DEMO, DRILL, HUNT, STATUS
@@ -32,7 +32,7 @@ from confman_tui.settings.resolution import Flags
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.wording.verdicts import reason_text
 
-_FRONT_ENDS: dict[str, Callable[[Settings, MakeDemo, headless.Printer], int]] = {
+_FRONT_ENDS: dict[str, Callable[[Settings, MakeLocalCluster, headless.Printer], int]] = {
     STATUS: headless.run_status,
     BENCH: headless.run_headless,
     DRILL: headless.run_drill,
@@ -57,7 +57,7 @@ class HeadlessCommands:
 
     def __init__(self) -> None:
         self._defaults: FlagValues = {}
-        self._demo: ProcessCluster | None = None
+        self._local_cluster: ProcessCluster | None = None
         self._steps = NodeSteps(self._running_demo)
 
     def run(self, request: CommandRequest) -> CommandReply:
@@ -81,8 +81,8 @@ class HeadlessCommands:
 
     def close(self) -> None:
         self._steps.close()
-        if self._demo is not None:
-            self._demo.stop()
+        if self._local_cluster is not None:
+            self._local_cluster.stop()
 
     def _open_cluster(self, request: CommandRequest) -> CommandReply:
         flags = request.flags
@@ -101,11 +101,11 @@ class HeadlessCommands:
         settings = self._resolve_settings(STATUS, {}, request.variables)
         if request.command == CONNECT:
             return structs.replace(self._execute(settings), nodes=list(nodes_of(settings)))
-        self._demo = cli.make_demo(settings)
-        self._demo.start()
-        if not self._demo.wait_ready(math.inf if settings.launch_spec else _DEMO_READY_TIMEOUT_S):
+        self._local_cluster = cli.make_local_cluster(settings)
+        self._local_cluster.start()
+        if not self._local_cluster.wait_ready(math.inf if settings.launch_spec else _DEMO_READY_TIMEOUT_S):
             raise errors.ClusterError(f"the demo cluster has no leader after {_DEMO_READY_TIMEOUT_S:g} s")
-        return CommandReply(nodes=list(self._demo.urls))
+        return CommandReply(nodes=list(self._local_cluster.urls))
 
     def _resolve_settings(
         self, command: str, flags: FlagValues, environment: dict[str, str], *, check: bool = True
@@ -128,15 +128,15 @@ class HeadlessCommands:
         # Any later command may cut a link, so the relay is always there.
         settings = replace(resolved.settings, demo_relay=resolved.settings.demo and can_relay(resolved.settings))
         # With a data folder, each run removes its keys instead of leaving that to the end of the demo cluster.
-        return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
+        return replace(settings, demo_data=self._local_cluster.data_folder) if self._local_cluster else settings
 
     def _execute(self, settings: Settings) -> CommandReply:
         collector = _ReplyCollector()
         _FRONT_ENDS[settings.command](settings, self._running_demo, collector)
         return collector.reply
 
-    def _running_demo(self, settings: Settings) -> DemoControl:
-        return cast(DemoControl, _PersistentDemo(self._demo))
+    def _running_demo(self, settings: Settings) -> LocalClusterControl:
+        return cast(LocalClusterControl, _PersistentCluster(self._local_cluster))
 
 
 def _run_experiment(request: CommandRequest) -> CommandReply:
@@ -144,7 +144,7 @@ def _run_experiment(request: CommandRequest) -> CommandReply:
     flags = _parse_flags(AB, request.flags, variables)
     collector = _ReplyCollector()
     plan = cli.checked_experiment_plan(resolve(AB, flags, variables, arguments=request.words), flags, variables)
-    headless.run_experiment(plan, cli.make_demo, collector)
+    headless.run_experiment(plan, cli.make_local_cluster, collector)
     # whatever ended the experiment, its finished pairs are a result
     return structs.replace(collector.reply, error="")
 
@@ -152,7 +152,7 @@ def _run_experiment(request: CommandRequest) -> CommandReply:
 def _run_hunt(request: CommandRequest) -> CommandReply:
     collector = _ReplyCollector()
     plan = cli.checked_hunt_plan(resolve(HUNT, _parse_flags(HUNT, request.flags, {}), {}))
-    headless.run_hunt(plan, cli.make_demo, collector)
+    headless.run_hunt(plan, cli.make_local_cluster, collector)
     return structs.replace(collector.reply, error="")
 
 
@@ -181,14 +181,14 @@ def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> 
     return parse(words).flags
 
 
-class _PersistentDemo:
+class _PersistentCluster:
     """Wraps the demo cluster and ignores `stop`, so that the cluster keeps running after each command's session."""
 
-    def __init__(self, demo: ProcessCluster | None) -> None:
-        self._demo = demo
+    def __init__(self, local_cluster: ProcessCluster | None) -> None:
+        self._local_cluster = local_cluster
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._demo, name)
+        return getattr(self._local_cluster, name)
 
     def wait_ready(self, deadline_s: float) -> bool:
         """Return True at once; if an earlier run left a node down, the session reports that itself."""

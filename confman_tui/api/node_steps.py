@@ -17,7 +17,7 @@ from confman_tui.faults.confirmation import check_possible_targets, confirmation
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
 from confman_tui.session.opening import connect
 from confman_tui.session.watch.watching import WatchSession
@@ -35,8 +35,8 @@ class NodeSteps:
     """Runs steps in a read-only session on a thread of its own. The session stays open while one of its faults is
     active, so that later steps know of the fault and it is undone at the end."""
 
-    def __init__(self, make_demo: MakeDemo) -> None:
-        self._make_demo = make_demo
+    def __init__(self, make_local_cluster: MakeLocalCluster) -> None:
+        self._make_local_cluster = make_local_cluster
         self._loop: asyncio.AbstractEventLoop | None = None
         self._session: WatchSession | None = None
         self._step: asyncio.Task[Any] | None = None
@@ -61,8 +61,10 @@ class NodeSteps:
         self._step = asyncio.current_task()
         try:
             if self._session is None:
-                self._session = WatchSession(replace(settings, command=STATUS), lambda event: None, self._make_demo)
-                await connect(self._session, demo=settings.demo)
+                self._session = WatchSession(
+                    replace(settings, command=STATUS), lambda event: None, self._make_local_cluster
+                )
+                await connect(self._session, start_local=settings.demo)
             return await step(self._session.cluster, settings, target)
         except FaultRefusedError as error:
             raise UsageError(str(error)) from None
@@ -148,7 +150,9 @@ async def _restart(cluster: ClusterConnection, settings: Settings, target: str) 
     node = await _resolve(cluster, settings, target)
     tracker = cluster.incidents.fault_tracker
     cycles = list(tracker.log.awaiting_undo(node))
-    if not cycles and cluster.demo is not None and node in cluster.demo.ended:  # it crashed, or a run left it down
+    if (
+        not cycles and cluster.local_cluster is not None and node in cluster.local_cluster.ended
+    ):  # it crashed, or a run left it down
         tracker.inject(FaultKind.RESTART, node, BY_USER)
         if not await cluster.monitor.wait_for(lambda view: node in view.ready, settings.wait_s):
             raise _not_recovered_error(f"{node} did not come back: {cluster.monitor.describe_cluster_state()}")

@@ -233,7 +233,7 @@ class BaseClient:
             yield
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
-            if kind is PollKind.NOT_CONFMAN:
+            if kind is PollKind.UNKNOWN_SYSTEM:
                 title = self.system.facts.title
                 raise UnknownSystemError(f"{node} answers with something that is not {title}'s: {detail}") from None
             raise UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind) from None

@@ -255,7 +255,7 @@ class ClusterClient(BaseClient):
             raise (UnknownSystemError if error.foreign else rejected)(str(error)) from None
         except (httpx.HTTPError, TimeoutError) as error:
             kind, detail = classify(error)
-            if kind is PollKind.NOT_CONFMAN:
+            if kind is PollKind.UNKNOWN_SYSTEM:
                 raise UnknownSystemError(detail) from None
             raise UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind) from None
 

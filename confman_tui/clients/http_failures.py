@@ -41,7 +41,7 @@ def classify(error: BaseException) -> tuple[PollKind, str]:
     # TLS 1.3 tells a client only after connecting that its certificate is missing or wrong.
     if tls is not None and (isinstance(error, httpx.ConnectError) or requires_client_certificate(tls)):
         bad = isinstance(tls, ssl.SSLCertVerificationError) or requires_client_certificate(tls)
-        return PollKind.UNTRUSTED if bad else PollKind.NOT_CONFMAN, printable_line(describe_tls_failure(tls))
+        return PollKind.UNTRUSTED if bad else PollKind.UNKNOWN_SYSTEM, printable_line(describe_tls_failure(tls))
     if isinstance(error, httpx.ConnectError | OSError):
         if any(isinstance(one, ConnectionRefusedError) for one in found):
             return PollKind.REFUSED, "connection refused"
@@ -61,9 +61,9 @@ def _classify_other_failure(error: BaseException, found: tuple[BaseException, ..
         # httpx's own transport tells this case from a malformed response only by its text
         if isinstance(error, ClosedEarlyError) or "disconnected" in text or "closed connection" in text:
             return PollKind.RESET, "connection closed before the response was complete"
-        return PollKind.NOT_CONFMAN, f"does not speak HTTP: {printable_line(text)}"
+        return PollKind.UNKNOWN_SYSTEM, f"does not speak HTTP: {printable_line(text)}"
     if isinstance(error, httpx.DecodingError):
-        return PollKind.NOT_CONFMAN, "sent a response that can't be decoded"
+        return PollKind.UNKNOWN_SYSTEM, "sent a response that can't be decoded"
     errno = next((one for one in found if isinstance(one, OSError) and one.strerror), None)
     if errno is not None:
         return PollKind.ERROR, printable_line(str(errno.strerror).lower())

@@ -62,7 +62,7 @@ def _failed_poll(node: str, sent: float, received: float, http_status: int, body
     elif http_status >= 500 and (error.foreign or http_status != HTTPStatus.SERVICE_UNAVAILABLE):
         kind = PollKind.SERVER_ERROR  # a 503 in the system's format is a status with impossible values
     else:
-        kind = PollKind.NOT_CONFMAN if error.foreign else PollKind.WRONG
+        kind = PollKind.UNKNOWN_SYSTEM if error.foreign else PollKind.WRONG
     return Poll(node, sent, received, kind, detail=str(error), failed_with=http_status)
 
 
@@ -222,9 +222,9 @@ class _NodePoller:
                         renewal = await self.token.renew(self._system.outcome(http_status, body).meaning, self._send)
         except Exception as error:
             report_if_bug(error)
-            # The error becomes the node's state: if the poller ended, the node would no longer be watched.
+            # The error becomes the node's state: if the poller ended, the node would no longer be polled.
             is_rejected = isinstance(error, _BadResponseError)
-            kind, detail = (PollKind.NOT_CONFMAN, str(error)) if is_rejected else classify(error)
+            kind, detail = (PollKind.UNKNOWN_SYSTEM, str(error)) if is_rejected else classify(error)
             was_connected = self._connected
             self._connected = False
             self.reset_status_parser()

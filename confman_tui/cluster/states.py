@@ -144,7 +144,8 @@ class NodeState(StrEnum):
     REFUSED = "refused"
     SILENT = "silent"
     """Accepts connections but does not respond."""
-    NOT_CONFMAN = "not_confman"
+    UNKNOWN_SYSTEM = "not_confman"
+    NOT_CONFMAN = UNKNOWN_SYSTEM  # its released name
     """Not recognised as a node of the expected system and cluster, or its certificate is not trusted."""
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
@@ -161,8 +162,8 @@ FAILED_POLL_STATES: dict[PollKind, NodeState] = {
     # A killed process closes the connection during a request; the next poll will be refused.
     PollKind.RESET: NodeState.REFUSED,
     PollKind.TIMEOUT: NodeState.SILENT,
-    PollKind.NOT_CONFMAN: NodeState.NOT_CONFMAN,
-    PollKind.UNTRUSTED: NodeState.NOT_CONFMAN,
+    PollKind.UNKNOWN_SYSTEM: NodeState.UNKNOWN_SYSTEM,
+    PollKind.UNTRUSTED: NodeState.UNKNOWN_SYSTEM,
     PollKind.WRONG: NodeState.WRONG,
     PollKind.ERROR: NodeState.WRONG,
     PollKind.SERVER_ERROR: NodeState.SERVER_ERROR,
@@ -200,7 +201,7 @@ STATE_TEXT: dict[NodeState, str] = {
     NodeState.NOT_READY: "not ready",
     NodeState.REFUSED: "down",
     NodeState.SILENT: "unresponsive",
-    NodeState.NOT_CONFMAN: "not recognised",
+    NodeState.UNKNOWN_SYSTEM: "not recognised",
     NodeState.WRONG: "wrong answer",
     NodeState.SERVER_ERROR: "returning errors",
     NodeState.THROTTLED: "throttled",

@@ -33,7 +33,7 @@ from confman_tui.core.silence import MAX_AGE_WHILE_REFUSED_S
 _FAILURE_FACTS: dict[NodeState, FactKind] = {
     NodeState.REFUSED: FactKind.NODE_DOWN,
     NodeState.SILENT: FactKind.NOT_ANSWERING,
-    NodeState.NOT_CONFMAN: FactKind.NODE_WRONG,
+    NodeState.UNKNOWN_SYSTEM: FactKind.NODE_WRONG,
     NodeState.WRONG: FactKind.NODE_WRONG,
     NodeState.SERVER_ERROR: FactKind.SERVER_ERROR,
 }

@@ -30,7 +30,6 @@ from confman_tui.presentation.renderers.plain_text import head_lines, remark_lin
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.reasons.statements import RunDidNotPass
-from confman_tui.results.related_runs import PARENT_KINDS
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.settings import Settings
 from confman_tui.storage.files.formats import to_json
@@ -115,7 +114,7 @@ def export_history(settings: Settings) -> tuple[str, int]:
     if len(settings.words) != 1:
         raise UsageError("export takes one saved run: an ID, latest or a directory")
     run = RunStore(settings.output_dir).find(settings.words[0])
-    if run.manifest.kind in PARENT_KINDS:
+    if run.manifest.kind.is_parent:
         raise UsageError(f"{run.id} has no history of its own: name a step that `confman-tui runs show` lists for it")
     saved = read_history(run.folder)
     # a register with some of its writes missing would not be linearizable

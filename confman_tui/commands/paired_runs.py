@@ -16,7 +16,8 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.related_runs import SERIES_KINDS, RelatedRuns, step_setting_text
+from confman_tui.results.related_runs import RelatedRuns, step_setting_text
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_store import StoredRun, related_runs_in
@@ -90,7 +91,7 @@ def _group_by_pair_key(
     numbers: dict[tuple[str, str, int | None], int] = {}
     for run in sorted(whole.values(), key=lambda run: (run.manifest.started, run.id)):
         manifest = run.manifest
-        kind = "drill" if manifest.kind == "drill" else "scenario"
+        kind = "drill" if manifest.kind is RunKind.DRILL else "scenario"
         payload = manifest.payload_bytes if manifest.parent else None
         number = 1
         if manifest.parent and manifest.repeat <= 1:
@@ -104,7 +105,7 @@ def _group_by_pair_key(
 
 
 def _expand_repeats_and_steps(related_runs: RelatedRuns, run: Manifest) -> Iterator[Manifest]:
-    if run.kind not in SERIES_KINDS or run.objective:
+    if not run.kind.has_steps or run.objective:
         yield from related_runs.repeats(run)
         return
     steps = related_runs.steps(run)

@@ -31,6 +31,7 @@ from confman_tui.results.comparison.model import RunComparison, Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
+from confman_tui.results.run_kind import RunKind
 from confman_tui.settings.options.results import format_of_file
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.storage.runs.manifest_file import read_manifest
@@ -118,7 +119,7 @@ def _with_histograms(comparison: RunComparison, runs_folder: Path) -> RunCompari
         for folder in (runs_folder / Path(run_id).name for run_id in side.ids):
             with contextlib.suppress(ResultsError):
                 run = StoredRun(read_manifest(folder), folder)
-                if run.manifest.kind != "drill" and (result := run.result()) is not None:
+                if run.manifest.kind is not RunKind.DRILL and (result := run.result()) is not None:
                     histograms.append(result.outcome.histogram)
         return replace(side, histograms=tuple(histograms))
 

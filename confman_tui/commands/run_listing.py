@@ -30,13 +30,12 @@ from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.related_runs import (
-    EXPERIMENT,
-    HUNT,
     collapsed_steps,
     step_count_text,
     step_noun,
     step_setting_text,
 )
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import Suite, suites_among
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings import Settings
@@ -150,7 +149,7 @@ def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
 
 def _short_state_text(run: Manifest) -> str:
     state = run.listed_metrics.state
-    if not (run.complete and state) or (run.kind in (EXPERIMENT, HUNT) and state == State.PASSED):
+    if not (run.complete and state) or (run.kind.starts_own_clusters and state == State.PASSED):
         return run_state_text(run)
     return "warnings" if state == State.PASSED_WITH_WARNINGS else label_of(state)
 
@@ -159,7 +158,7 @@ def run_state_text(run: Manifest) -> str:
     metrics = run.listed_metrics
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
-    if run.complete and run.kind in (EXPERIMENT, HUNT) and metrics.state != State.FAILED:
+    if run.complete and run.kind.starts_own_clusters and metrics.state != State.FAILED:
         return "; ".join(map(metrics.label, dict.fromkeys((metrics.verdict, *metrics.reasons))))
     if run.complete:
         return (
@@ -199,7 +198,7 @@ def suite_details_json(suite: Suite) -> str:
 
 
 def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
-    if run.manifest.kind not in (EXPERIMENT, HUNT):
+    if not run.manifest.kind.starts_own_clusters:
         return _page_of_run_data(load_with_earlier_repeats(run))
     opened = open_history_run(run)
     if opened.experiment is not None:
@@ -231,7 +230,7 @@ def run_details_json(run: StoredRun) -> str:
         document["hunt"] = run.document("hunt.json")
         if (drill := run.drill()) is not None:
             document["drill"] = with_election_records(document["drill"], early.in_drill(drill))
-        if result is None and (run.manifest.kind == "watch" or not run.manifest.complete):
+        if result is None and (run.manifest.kind is RunKind.WATCH or not run.manifest.complete):
             document |= _recorded_incidents_document(run)
     except ResultsError as error:
         document["problems"] = [str(error)]

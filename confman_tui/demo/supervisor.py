@@ -23,7 +23,7 @@ COMPACT_AFTER = 10_000
 
 
 class DemoCluster(ProcessCluster):
-    """A `DemoControl` whose nodes serve Confman's API on loopback. Raises UsageError for a wrong argument.
+    """A `LocalClusterControl` whose nodes serve Confman's API on loopback. Raises UsageError for a wrong argument.
 
     There are 1 to 9 ``nodes``, each with an HTTP port: "auto" picks free ``ports``, None picks 6100, 6200 and so on. An
     existing ``data_dir`` is reused; None uses a temporary folder that `stop` removes. `NodeOptions` describes the other

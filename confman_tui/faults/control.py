@@ -1,4 +1,4 @@
-"""Interfaces for injecting faults (`NodeControl`) and for running the demo cluster (`DemoControl`)."""
+"""Interfaces for injecting faults (`NodeControl`) and for running the demo cluster (`LocalClusterControl`)."""
 
 from __future__ import annotations
 
@@ -112,8 +112,8 @@ class UnsyncedLoss(NamedTuple):
     """The files that could not be read or changed, each with the reason."""
 
 
-class DemoControl(NodeControl, Protocol):
-    """The interface through which a session runs the demo cluster. All methods are thread-safe and may block."""
+class LocalClusterControl(NodeControl, Protocol):
+    """How a session runs a demo or launched cluster. All methods are thread-safe and may block."""
 
     results_folder: Path | None
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""

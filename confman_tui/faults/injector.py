@@ -11,7 +11,7 @@ from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import BY_EXIT, BY_USER, Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock, now
-from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl, NotTheNodeError
+from confman_tui.faults.control import FaultRefusedError, LocalClusterControl, NodeControl, NotTheNodeError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
@@ -59,7 +59,7 @@ class FaultInjector:
         fault_methods: FaultInjectionMethods,
         *,
         clock: Clock = now,
-        local: DemoControl | None = None,
+        local: LocalClusterControl | None = None,
     ) -> None:
         """``local`` is the demo or launched cluster, which injects the faults that have no command."""
         self.local = local
@@ -111,10 +111,10 @@ class FaultInjector:
             warnings += filter(None, [self.check_signal(kind, node)])
             undo_line, undo_warning = self._describe_undo(UNDONE_BY[kind], node, peer, signalled)
             warnings += filter(None, [undo_warning])
-            if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.demo:
+            if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.is_local_cluster:
                 warnings.append(_HANGING_CLIENTS_WARNING)
             by_command = kind in self.fault_methods.commands
-            confirm = bool(risk) or not self.fault_methods.demo or by_command
+            confirm = bool(risk) or not self.fault_methods.is_local_cluster or by_command
             lines = (self.confirmation_line(kind, node, target, peer), undo_line)
             return FaultPlan(node, kind, confirm, " ".join(warnings), bool(risk), lines)
 
@@ -189,7 +189,12 @@ class FaultInjector:
         )
         peer = peer or next(followers, "")
         # Healing a node ends all its link faults, so the end without another fault is the better owner.
-        swap = self.fault_methods.demo and peer and self.log.awaiting_undo(node) and not self.log.awaiting_undo(peer)
+        swap = (
+            self.fault_methods.is_local_cluster
+            and peer
+            and self.log.awaiting_undo(node)
+            and not self.log.awaiting_undo(peer)
+        )
         return (peer, node) if swap else (node, peer)
 
     def confirmation_line(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
@@ -200,7 +205,9 @@ class FaultInjector:
             return self._control.describe(node, kind, peer)
         if peer:
             return format_fault(kind, self.short_name(node), None, self.short_name(peer))
-        signal = f" with SIG{kind.traits.signal}" if kind.traits.signal and not self.fault_methods.demo else ""
+        signal = (
+            f" with SIG{kind.traits.signal}" if kind.traits.signal and not self.fault_methods.is_local_cluster else ""
+        )
         return f"{kind} {self.short_name(node)}{signal}" + (f" ({process})" if process else "")
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
@@ -245,7 +252,7 @@ class FaultInjector:
         ``by_key`` only if the user has accepted the `preview` for a key."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
-            may_take_last = self.fault_methods.demo and by != BY_USER and not keep_quorum
+            may_take_last = self.fault_methods.is_local_cluster and by != BY_USER and not keep_quorum
             self._check(kind, node, peer, may_take_last=may_take_last, by_key=by_key)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
                 raise FaultRefusedError(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: {risk}")
@@ -318,7 +325,7 @@ class FaultInjector:
         if undo in self.fault_methods.commands:
             with suppress(FaultRefusedError):
                 return f"to {undo} it, run: {self._control.describe(cycle.node, undo)}"
-        if undo is FaultKind.RESTART and not self.fault_methods.demo:
+        if undo is FaultKind.RESTART and not self.fault_methods.is_local_cluster:
             external = self._signalled_nodes(undo)
             if external is not None and (how_it_ran := external.how_it_ran_text(cycle.node)):
                 return f"start it yourself, with the environment variables that it had; {how_it_ran}"
@@ -330,7 +337,7 @@ class FaultInjector:
         at = self.clock()
         amount = kind.traits.default_amount if amount is None else amount
         command = self._send_to_nodes(kind, node, amount, peer)
-        if command is None and not self.fault_methods.demo:
+        if command is None and not self.fault_methods.is_local_cluster:
             # The signal was sent last: finding the process and starting the guard take a while.
             at = self.clock()
         if kind is FaultKind.HEAL:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.faults.control import DemoControl, FaultRefusedError
+from confman_tui.faults.control import FaultRefusedError, LocalClusterControl
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
 from confman_tui.settings.faults.kinds import PAST_TENSE, POWER_CUT_IS_LOCAL_TEXT, UNDONE_BY, FaultKind
@@ -31,7 +31,7 @@ def cut_power(
     return log.cycles[-len(nodes) :]
 
 
-def _local_cluster(injector: FaultInjector) -> DemoControl:
+def _local_cluster(injector: FaultInjector) -> LocalClusterControl:
     if injector.local is None:
         raise FaultRefusedError(POWER_CUT_IS_LOCAL_TEXT)
     return injector.local

@@ -13,7 +13,7 @@ from confman_tui.hunt.result import HuntResult
 from confman_tui.hunt.seen import SeenViolation
 from confman_tui.hunt.words import answer_text
 from confman_tui.results.formatting import to_json
-from confman_tui.results.related_runs import HUNT
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import StoredRun
@@ -77,4 +77,4 @@ def read_hunt(folder: Path) -> Hunt:
 
 def saved_hunt(run: StoredRun) -> Hunt | None:
     """Read the hunt that ``run`` is; None for a run of another kind. Raises ResultsError."""
-    return read_hunt(run.folder) if run.manifest.kind == HUNT else None
+    return read_hunt(run.folder) if run.manifest.kind is RunKind.HUNT else None

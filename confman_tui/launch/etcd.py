@@ -27,7 +27,7 @@ COMPACTION_RETENTION = "1m"
 
 
 class EtcdCluster(LaunchedCluster):
-    """A `DemoControl` for etcd processes.
+    """A `LocalClusterControl` for etcd processes.
 
     The arguments are those of `DemoCluster`, with these differences. Only the min election timeout is used; etcd
     waits up to twice as long. ``program`` defaults to the etcd on the PATH, ``heartbeat_ms`` to a tenth of the election

@@ -42,7 +42,7 @@ _POLL_INTERVAL_S = 0.02
 
 
 class LaunchedCluster(RelayedCluster):
-    """A `DemoControl` for the nodes that ``spec`` describes. A fault reaches all processes of a node.
+    """A `LocalClusterControl` for the nodes that ``spec`` describes. A fault reaches all processes of a node.
 
     ``system`` replaces that of the spec, to add options. ``api_key`` is sent when the nodes are asked whether they are
     ready. ``relay`` sends the nodes' traffic through the relay even without ``rtt_ms``, as link faults require. The

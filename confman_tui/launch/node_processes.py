@@ -31,7 +31,7 @@ from confman_tui.faults.control import (
 from confman_tui.launch import ports as ports_of
 from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
-from confman_tui.launch.failures.disk_watch import DiskWatch
+from confman_tui.launch.failures.disk_monitor import DiskMonitor
 from confman_tui.launch.kept_logs import keep_logs
 from confman_tui.launch.node_exit import (
     HOW_TO_RESTART,
@@ -94,7 +94,7 @@ class NodeProcesses:
         self.crashes: list[EndedNode] = []
         self._unreported_crashes: list[EndedNode] = []
         self._has_failed_to_start = False
-        self._disk_watch: DiskWatch | None = None
+        self._disk_monitor: DiskMonitor | None = None
         self.unsynced_losses: list[UnsyncedLoss] = []
         self.before_stop: Callable[[], None] | None = None
 
@@ -131,11 +131,11 @@ class NodeProcesses:
 
     @property
     def full_disk(self) -> FullDisk | None:
-        return None if self._disk_watch is None else self._disk_watch.latest
+        return None if self._disk_monitor is None else self._disk_monitor.latest
 
     def _look_at_disk(self) -> None:
-        if self._disk_watch is not None:
-            self._disk_watch.look()
+        if self._disk_monitor is not None:
+            self._disk_monitor.look()
 
     def start(self) -> None:
         """Start the nodes without waiting for them. Raises UsageError for a taken port or an unusable data folder."""
@@ -159,7 +159,7 @@ class NodeProcesses:
                 url: NodeProcess(folder.name, url, folder)
                 for url, folder in zip(self.urls, self._folder.node_folders, strict=True)
             }
-            self._disk_watch = DiskWatch(self._folder.path, [node / LOG_FILE for node in self._folder.node_folders])
+            self._disk_monitor = DiskMonitor(self._folder.path, [node / LOG_FILE for node in self._folder.node_folders])
             try:
                 self._before_first_start(self._folder)
                 for node in self._nodes.values():

@@ -27,7 +27,7 @@ _FREEZE_TIMEOUT_S = 2.0
 
 
 class ProcessCluster(NodeProcesses):
-    """The base of all local clusters: the part of `DemoControl` that kills, stops, pauses and restarts processes."""
+    """The base of all local clusters: it kills, stops, pauses and restarts their processes."""
 
     _power_loss: PowerLoss | None = None
 

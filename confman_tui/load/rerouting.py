@@ -45,7 +45,7 @@ class PendingConnections:
         self._timer: Any = None
 
     @contextmanager
-    def watch(self) -> Iterator[None]:
+    def while_connecting(self) -> Iterator[None]:
         """Raise `Rerouted` within this context as soon as the calling user has a better node."""
         user = gevent.getcurrent()
         if user not in self.better_nodes:

@@ -29,7 +29,7 @@ from confman_tui.load.metrics.cpu_wait import ThreadMoment
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.metrics.standstills import StandstillWatch
+from confman_tui.load.metrics.standstills import StandstillDetector
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.targets import TargetBoard
@@ -67,7 +67,7 @@ class Run(BaseRun):
     """A load run in this process. Call `execute` once, in a greenlet, and other methods on the same thread."""
 
     _recorder: Recorder
-    _standstills: StandstillWatch
+    _standstills: StandstillDetector
     _totals: RunTotals
     _window: MeasuredWindow
 
@@ -201,7 +201,7 @@ class Run(BaseRun):
         """Let the users send, and return the greenlets that take the samples."""
         self._window = self._plan.window_from(started)
         self._recorder = Recorder(started, warmup_s=self._plan.warmup_s)
-        self._standstills = StandstillWatch(started)
+        self._standstills = StandstillDetector(started)
         self._context.begin(self._window, first_due_after_s)
         self._user_count = self._runner.user_count
         self.began = started

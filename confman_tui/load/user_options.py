@@ -45,7 +45,7 @@ def client_options(user: Any, context: RunContext) -> ClientOptions:
         connect_timeout_s=inf if user.connection_timeout is None else float(user.connection_timeout),
         headers=headers,
         proxy=(str(user.proxy_host), user.proxy_port) if user.proxy_host else None,
-        while_connecting=context.pending_connections.watch,
+        while_connecting=context.pending_connections.while_connecting,
     )
 
 

@@ -81,7 +81,12 @@ class MemberTracker:
             self._other_cluster_endpoints.add(poll.node)
             if len(self._other_cluster_endpoints & self._raft_ids.keys()) < quorum_of(len(self._raft_ids)):
                 return Poll(
-                    poll.node, poll.sent, poll.answered, PollKind.NOT_CONFMAN, detail=OTHER_CLUSTER, other_cluster=True
+                    poll.node,
+                    poll.sent,
+                    poll.answered,
+                    PollKind.UNKNOWN_SYSTEM,
+                    detail=OTHER_CLUSTER,
+                    other_cluster=True,
                 )
             # Most of our own nodes changed their identity, as they do when a snapshot is restored.
             self._cluster_identity.clear()

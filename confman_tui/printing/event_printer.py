@@ -17,7 +17,7 @@ from confman_tui.printing.event_text import EventLine, Topic, log_line_of
 from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.session.events import (
-    DrillEnded,
+    DrillResult,
     ElectionMeasured,
     Event,
     FactObserved,
@@ -136,7 +136,7 @@ class Printer(WarningsOnlyPrinter):
 
     def _log_line_for(self, event: Event) -> EventLine | None:
         match event:
-            case DrillEnded():
+            case DrillResult():
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same

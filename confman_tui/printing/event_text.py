@@ -58,7 +58,7 @@ from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
     DowntimeDiagnosed,
-    DrillEnded,
+    DrillResult,
     DrillRound,
     DrillRoundEnded,
     ElectionEventsAdded,
@@ -251,7 +251,7 @@ def _run_event_line(event: Event, names: NodeNames, now: float) -> EventLine | N
             return EventLine(at, "✖", text, Topic.PROBLEMS, Level.WARNING)
         case DrillRoundEnded(ended):
             return _drill_round_line(with_named_reasons(ended, names), names, now)
-        case DrillEnded():
+        case DrillResult():
             return EventLine(now, "◆", f"drill {headline_of(event).sentence}", Topic.RUNS, _verdict_level(event))
         case SweepRefused():
             return EventLine(event.at, "▲", sweep_refusal_text(event), Topic.PROBLEMS, Level.WARNING)
@@ -405,7 +405,7 @@ def _scenario_started_text(event: ScenarioStarted) -> str:
     return f"{event.name} started: {', '.join(filter(None, parts))}"
 
 
-def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
+def _verdict_level(result: ScenarioResult | DrillResult | RunSeries) -> Level:
     return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(result).state, Level.WARNING)
 
 

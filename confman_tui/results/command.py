@@ -10,7 +10,7 @@ from typing import Protocol
 import msgspec
 
 from confman_tui.history.finding import Finding
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.tree import AnyResult, runs_in, saved_id_of
 from confman_tui.results.verdict import Verdict, VerdictReason, reasons_of, reasons_of_part, verdict_of_reasons
 
@@ -66,9 +66,9 @@ class CommandResult:
         return tuple(part for part in self.parts if isinstance(part, RunSeries))
 
     @property
-    def drill(self) -> DrillEnded | None:
+    def drill(self) -> DrillResult | None:
         """The latest drill."""
-        return next((part for part in reversed(self.parts) if isinstance(part, DrillEnded)), None)
+        return next((part for part in reversed(self.parts) if isinstance(part, DrillResult)), None)
 
     @property
     def runs(self) -> list[ScenarioResult]:

@@ -24,7 +24,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, parts_of_all
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.tree import AnyResult as AnyResult
@@ -58,22 +58,22 @@ def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
 
-def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillEnded]:
+def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillResult]:
     """Return what holds the result's counts: its runs, or a drill as it was saved."""
-    return [result.measured] if isinstance(result, DrillEnded) else [*runs_in(result)]
+    return [result.measured] if isinstance(result, DrillResult) else [*runs_in(result)]
 
 
-def _runs_and_drills(result: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
-    return [result] if isinstance(result, DrillEnded) else runs_in(result)
+def _runs_and_drills(result: AnyResult) -> Sequence[ScenarioResult | DrillResult]:
+    return [result] if isinstance(result, DrillResult) else runs_in(result)
 
 
-def _recorded_findings(run: ScenarioResult | DrillEnded) -> tuple[Finding, ...]:
+def _recorded_findings(run: ScenarioResult | DrillResult) -> tuple[Finding, ...]:
     if isinstance(run, ScenarioResult) or run.is_saved_verdict:
         return run.findings
     return run.own_findings if run.load is None else (*run.own_findings, *run.load.findings)
 
 
-def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
+def _derive_findings(runs: Sequence[ScenarioResult | DrillResult]) -> Iterator[Finding]:
     measured = [counts for run in runs for counts in measured_runs(run)]
     if (verification := merge_verifications(run.verification for run in measured)) is not None:
         yield durability_finding(verification)
@@ -82,7 +82,7 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
     yield from client_findings([run.outcome for run in measured if isinstance(run, ScenarioResult)])
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     yield from _scenario_downtime_findings(scenarios, verification)
-    yield from _drill_downtime_findings([run for run in runs if isinstance(run, DrillEnded)])
+    yield from _drill_downtime_findings([run for run in runs if isinstance(run, DrillResult)])
     if stall := longest_stall(run.stall for run in runs):
         yield stall_finding(stall)
 
@@ -104,7 +104,7 @@ def _had_leader(outage: Outage) -> bool:
     return any(reason is not None and reason.had_leader for reason in (outage.reason, outage.main_reason))
 
 
-def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
+def _drill_downtime_findings(drills: Sequence[DrillResult]) -> Iterator[Finding]:
     for drill in drills:
         # with --max-unavailable, the drill has a finding of its own
         if (gaps := downtimes(drill.rounds)) and all(found.check != DOWNTIME for found in _recorded_findings(drill)):
@@ -116,8 +116,8 @@ def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
                 yield replace(_outages_finding(led, load.verification), check=_DOWNTIME_WITH_A_LEADER)
 
 
-def _fails_on_read_violations(run: ScenarioResult | DrillEnded) -> bool:
-    if isinstance(run, DrillEnded):
+def _fails_on_read_violations(run: ScenarioResult | DrillResult) -> bool:
+    if isinstance(run, DrillResult):
         return any(reason.code == EXIT_NOT_LINEARIZABLE for reason in run.reasons)
     return run.strict_reads
 

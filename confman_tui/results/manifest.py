@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from typing import Any
 
 import msgspec
 
 from confman_tui.core.errors import Bottleneck, ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.metrics import lower_bounds_in, values_in
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.settings.scenarios import shown_run_name
 
@@ -17,8 +18,6 @@ SCHEMA_VERSION = 9
 """Version of ``run.json``, to be raised by one with every addition."""
 _FIRST_VERSION_WITH_WINDOW = 8
 _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE = 9
-
-RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment", "hunt"]
 
 
 class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -48,6 +47,7 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     entry: str = ""
     """The endpoint that the user gave, from which the other nodes were discovered."""
     demo: bool = False
+    """Whether this program started the cluster: the demo, or a launched one. The name is that of the saved field."""
     fsync: bool | None = None
     """Whether the demo cluster's nodes used fsync; None for other clusters."""
     election_timeout_ms: tuple[int, int] | None = None
@@ -253,14 +253,14 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
 def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     """Correct the failure reason of a drill in which no round was checked; 0.2.0 saved "no request succeeded"."""
     metrics = manifest.metrics
-    if manifest.kind != "drill" or Reason.NO_SUCCESS not in metrics.reasons:
+    if manifest.kind is not RunKind.DRILL or Reason.NO_SUCCESS not in metrics.reasons:
         return manifest
     reasons = tuple(Reason.NO_ROUND_CHECKED if word == Reason.NO_SUCCESS else word for word in metrics.reasons)
     metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
     return msgspec.structs.replace(manifest, metrics=metrics)
 
 
-def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnded | RunSeries) -> ManifestMetrics:
+def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillResult | RunSeries) -> ManifestMetrics:
     """Return a copy of ``metrics`` whose verdict fields are set from the verdict on ``result``."""
     return msgspec.structs.replace(metrics, **verdict_fields(verdict_of(result)))
 

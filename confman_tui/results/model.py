@@ -261,7 +261,7 @@ class ScenarioResult(UsedParameters):
     """The comparison with the previous run; None if there was no earlier run with the same settings."""
     generator: GeneratorUse | None = None
     """The CPU use and lags of the load generator; None if not measured (results of stock Locust)."""
-    watch: MonitoringLoad | None = None
+    watch: MonitoringLoad | None = None  # the saved name of the monitoring's requests
     """The polling intervals and the load that monitoring added; None if the cluster was not monitored."""
     generator_bound: GeneratorBound | None = None
     """Why the generator, not the cluster, was the limit; None if it was not, or if that was not measured."""
@@ -444,7 +444,7 @@ class DrillRound:
 
 
 @dataclass(frozen=True, slots=True)
-class DrillEnded:
+class DrillResult:
     """The result of a drill: rounds of injected faults, under a ``load`` that is its one part.
 
     The fields from ``verification`` to ``protocol`` are set only in a drill whose load is not at hand, or that a
@@ -479,12 +479,12 @@ class DrillEnded:
         return bool(self.verdict or self.reasons)
 
     @property
-    def measured(self) -> ScenarioResult | DrillEnded:
+    def measured(self) -> ScenarioResult | DrillResult:
         """What has the load's verification, thresholds, read check, availability and protocol."""
         return self if self.is_saved_verdict or self.load is None else self.load
 
     @property
-    def load_totals(self) -> RunOutcome | DrillEnded:
+    def load_totals(self) -> RunOutcome | DrillResult:
         """What has the load's requests, failures and client stall."""
         return self if self.load is None else self.load.outcome
 

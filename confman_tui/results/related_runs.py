@@ -4,20 +4,13 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
-from typing import Final
 
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import SeriesKind
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import State
-
-SERIES_KINDS = ("series", "sweep")
-"""The kinds of runs that have steps. A capacity search is a series."""
-EXPERIMENT: Final = "experiment"
-HUNT: Final = "hunt"
-PARENT_KINDS = (*SERIES_KINDS, EXPERIMENT, HUNT)
-"""The kinds of runs that consist of other runs."""
 
 
 def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
@@ -27,7 +20,7 @@ def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
     folded: dict[str, list[Manifest]] = {}
     for run in sorted(by_id.values(), key=lambda one: (one.started, one.id)):
         series = by_id.get(run.parent)
-        if series is None or series.parent or series.kind not in PARENT_KINDS:
+        if series is None or series.parent or not series.kind.is_parent:
             continue
         if run.metrics.state != State.FAILED or series.metrics.state == State.FAILED:
             folded.setdefault(series.id, []).append(run)
@@ -39,16 +32,20 @@ def step_count_text(series: Manifest, count: int) -> str:
 
 
 def step_noun(series: Manifest) -> str:
-    return "run" if series.kind == EXPERIMENT else "trial" if series.objective or series.kind == HUNT else "step"
+    if series.kind is RunKind.EXPERIMENT:
+        return "run"
+    if series.objective or series.kind is RunKind.HUNT:
+        return "trial"
+    return "step"
 
 
 def step_setting_text(step: Manifest, series: Manifest) -> str:
     """Return a step's key count, payload size, rate or sample as text; empty if only the number of users varies."""
-    if series.kind == EXPERIMENT:
+    if series.kind is RunKind.EXPERIMENT:
         return step.sample if series.of_scenario else f"{step.sample} {step.scenario}"
-    if series.kind == HUNT:
+    if series.kind is RunKind.HUNT:
         return step.sample
-    if series.kind == "sweep":
+    if series.kind is RunKind.SWEEP:
         return f"{step.entries_before or 0:,} keys"
     if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":
         return format_size(step.payload_bytes or 0)

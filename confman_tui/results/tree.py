@@ -6,10 +6,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TypeVar, cast
 
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import repeated
 
-AnyResult = ScenarioResult | DrillEnded | RunSeries
+AnyResult = ScenarioResult | DrillResult | RunSeries
 _Result = TypeVar("_Result", bound=AnyResult)
 
 
@@ -18,7 +18,7 @@ def runs_in(result: AnyResult) -> list[ScenarioResult]:
     match result:
         case ScenarioResult():
             return list(result.parts) or [result]
-        case DrillEnded():
+        case DrillResult():
             return [] if result.load is None else [result.load]
         case RunSeries():
             return [run for step in result.results for run in runs_in(step)]
@@ -26,7 +26,7 @@ def runs_in(result: AnyResult) -> list[ScenarioResult]:
 
 def saved_id_of(result: AnyResult) -> str:
     """Return the ID of the saved run that shows the result; empty if it was not saved."""
-    if isinstance(result, DrillEnded):
+    if isinstance(result, DrillResult):
         return "" if result.load is None else result.load.run_id
     return result.run_id
 
@@ -36,7 +36,7 @@ def with_run(result: _Result, run: ScenarioResult) -> _Result:
     if all(leaf.outcome.started != run.outcome.started for leaf in runs_in(result)):
         return result
     changed: AnyResult
-    if isinstance(result, DrillEnded):
+    if isinstance(result, DrillResult):
         changed = replace(result, load=run)
     elif isinstance(result, RunSeries):
         points = (

@@ -22,7 +22,7 @@ from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.faults.statements import ReturnedEarly
 from confman_tui.history.finding import Finding
 from confman_tui.results.findings import findings_of
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.reasons.consequences import cause_of
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES, as_counted_by
 from confman_tui.results.reasons.labels import counted_label, wrong_nodes_suffix
@@ -151,7 +151,7 @@ def verdict_of(result: AnyResult) -> Verdict:
         case ScenarioResult():
             reasons = _own_reasons(result, run_findings(result))
             return replace(verdict_of_reasons(_with_causes(reasons)), is_trial=result.is_trial)
-        case DrillEnded():
+        case DrillResult():
             return verdict_of_reasons(_with_causes(_reasons_of_drill(result)))
         case RunSeries():
             return verdict_of_reasons(_reasons_of_series(result))
@@ -215,7 +215,7 @@ def _reasons_of_repeats(result: ScenarioResult) -> Iterator[VerdictReason]:
         yield replace(latest, finding=totals.get(identity, latest.finding), repeats=numbers)
 
 
-def _reasons_of_drill(drill: DrillEnded) -> list[VerdictReason]:
+def _reasons_of_drill(drill: DrillResult) -> list[VerdictReason]:
     if drill.is_saved_verdict:
         checks = findings_of(drill)
         return _own_reasons(drill, (_finding_of_saved_reason(reason, checks) for reason in drill.reasons), DRILL_NAME)

@@ -71,7 +71,7 @@ class SessionCommands(Protocol):
     def retry(self) -> None:
         """Try again to connect to the cluster, after `Phase.OFFLINE`."""
 
-    def start_demo(self) -> None:
+    def start_local_cluster(self) -> None:
         """Start the demo cluster and use it, if no cluster has been found yet."""
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
@@ -121,7 +121,7 @@ class RefusingSession:
             self.sink(NoticeGiven(Level.WARNING, self.refusal_text, self.clock()))
 
     run_scenarios = stop = choose_tier = configure = change_rate = change_users = sweep = _refuse_command
-    confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse_command
+    confirm_seeding = remove_leftovers = retry = start_local_cluster = cause_fault = revive = drill = _refuse_command
     find_capacity = reset_data = compare_data = skip_checks = _refuse_command
 
     def start(self, sink: Sink) -> None:

@@ -18,7 +18,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.model import DrillEnded as DrillEnded
+from confman_tui.results.model import DrillResult as DrillResult
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterRestarted as ClusterRestarted
@@ -40,7 +40,7 @@ from confman_tui.results.timeline.observed_events import WritesAcknowledged as W
 from confman_tui.session.monitor_events import Level as Level
 from confman_tui.session.monitor_events import MetricsScraped as MetricsScraped
 from confman_tui.session.monitor_events import NoticeGiven as NoticeGiven
-from confman_tui.session.monitor_events import WatchModeChanged as WatchModeChanged
+from confman_tui.session.monitor_events import PollingModeChanged as PollingModeChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting, shown_run_name
@@ -229,7 +229,7 @@ class LogSourcesChanged(msgspec.Struct, frozen=True):
     saves_lines: bool = False
 
 
-class GeneratorWatched(msgspec.Struct, frozen=True):
+class CpuUseSampled(msgspec.Struct, frozen=True):
     """The load generator's and the machine's CPU use in the last second. Each event replaces the previous one."""
 
     sample: GeneratorSample
@@ -359,6 +359,7 @@ class ConfigurationChanged(NextRuns):
     """The ``--host`` endpoint, to which the first Locust user is assigned."""
     nodes: tuple[str, ...]
     demo: bool
+    """Whether this program started the cluster: the demo, or a launched one. The name is that of the saved field."""
     faults: tuple[FaultKind, ...] = ()
     """The faults that can be injected into these nodes."""
     fsync: bool = False
@@ -389,7 +390,7 @@ Event = (
     PhaseChanged
     | ClusterChanged
     | HealthChanged
-    | WatchModeChanged
+    | PollingModeChanged
     | MetricsScraped
     | FactObserved
     | ProgressMade
@@ -401,7 +402,7 @@ Event = (
     | UsersChanged
     | SampleRecorded
     | ThresholdsChanged
-    | GeneratorWatched
+    | CpuUseSampled
     | NodesSampled
     | RaftEventsLogged
     | UnsavedLinesRead
@@ -427,7 +428,7 @@ Event = (
     | ReadsJudged
     | CheckEnded
     | DrillRoundEnded
-    | DrillEnded
+    | DrillResult
     | SeriesStepEnded
     | SeriesEnded
     | SweepRefused

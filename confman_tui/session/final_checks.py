@@ -42,9 +42,9 @@ class FinalChecks:
         return self._watchdog is not None and self._clock() - self._progressed_at < _HANG_TIMEOUT_S
 
     def begin(self, is_load_stopping: Callable[[], bool], on_stall: Callable[[], None]) -> None:
-        """Watch the progress until `end`. A load that is stopping has time limits of its own."""
+        """Follow the progress until `end`. A load that is stopping has time limits of its own."""
         self.note_progress()
-        self._watchdog = start_task(self._watch(is_load_stopping, on_stall), name="final checks")
+        self._watchdog = start_task(self._follow_progress(is_load_stopping, on_stall), name="final checks")
 
     def end(self) -> None:
         if self._watchdog is not None:
@@ -73,7 +73,7 @@ class FinalChecks:
         with self.bounded_step():
             return await asyncio.to_thread(work, *arguments, **keywords)
 
-    async def _watch(self, is_load_stopping: Callable[[], bool], on_stall: Callable[[], None]) -> None:
+    async def _follow_progress(self, is_load_stopping: Callable[[], bool], on_stall: Callable[[], None]) -> None:
         while True:
             if self._is_in_bounded_step or (self.stop_cause is None and is_load_stopping()):
                 self.note_progress()

@@ -38,7 +38,7 @@ class NoticeGiven:
     """A few words that stand for a long ``text`` in the dashboard's list of events."""
 
 
-class WatchModeChanged(msgspec.Struct, frozen=True):
+class PollingModeChanged(msgspec.Struct, frozen=True):
     """Fast polling of the nodes began (``alert`` is true) or ended."""
 
     alert: bool

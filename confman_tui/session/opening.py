@@ -15,8 +15,8 @@ from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.thresholds.selection import planned_scenarios
 from confman_tui.session.cluster_access.connect_errors import SearchStoppedError, environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.demo_start import chosen_node_names, start_and_identify_demo
 from confman_tui.session.cluster_access.identify import find_cluster
+from confman_tui.session.cluster_access.local_start import chosen_node_names, start_and_identify
 from confman_tui.session.events import Level, Phase, PhaseChanged
 from confman_tui.session.restart_check import RestartCheck
 from confman_tui.session.running.seeding import (
@@ -36,22 +36,22 @@ from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.workloads.compatibility import check_workload
 
 
-async def open_cluster(session: Session, *, demo: bool = False) -> None:
+async def open_cluster(session: Session, *, start_local: bool = False) -> None:
     """Find or start the cluster, and make the session ready for its command. Raises UsageError for unusable settings,
     and ClusterError for a wrong system or an untrusted certificate."""
     if isinstance(session, WatchSession):
-        await _open_for_watch(session, demo=demo)
+        await _open_for_watch(session, start_local=start_local)
     else:
-        await _open_for_runs(session, demo=demo)
+        await _open_for_runs(session, start_local=start_local)
 
 
-async def _open_for_watch(session: WatchSession, *, demo: bool) -> None:
+async def _open_for_watch(session: WatchSession, *, start_local: bool) -> None:
     """Start polling the nodes, whether or not any of them leads."""
     if session.is_open:
         return
     session.stops.begin_activity()
     check_writable(session.settings.output_dir)
-    await connect(session, demo=demo or session.settings.demo)
+    await connect(session, start_local=start_local or session.settings.demo)
     session.announce_configuration()
     await session.saver.collect_environment()
     session.begin_watch()
@@ -59,7 +59,7 @@ async def _open_for_watch(session: WatchSession, *, demo: bool) -> None:
     session.report_idle()
 
 
-async def _open_for_runs(session: Session, *, demo: bool) -> None:
+async def _open_for_runs(session: Session, *, start_local: bool) -> None:
     """Wait for the leader and the workers, check the credentials, and seed if that needs no consent. Also raises
     ClusterError for no cluster or leader, rejected credentials, or another program's data."""
     session.stops.begin_activity()
@@ -71,7 +71,7 @@ async def _open_for_runs(session: Session, *, demo: bool) -> None:
         check_volume(session)
     check_writable(session.settings.output_dir)
     try:
-        cluster = await connect(session, demo=demo or session.settings.demo)
+        cluster = await connect(session, start_local=start_local or session.settings.demo)
     except StoppedError:
         _stopped_before_open(session)
         return
@@ -89,7 +89,7 @@ async def _open_for_runs(session: Session, *, demo: bool) -> None:
     if _stopped_before_open(session):
         return
     # A user's cluster gets no write before a run has passed its checks. The dashboard seeds Confman at once.
-    seeds_now = cluster.demo is not None or (session.interactive and cluster.system is CONFMAN)
+    seeds_now = cluster.local_cluster is not None or (session.interactive and cluster.system is CONFMAN)
     if seeds_now and not await begin_writing(session):
         _stopped_before_open(session)
         return
@@ -125,28 +125,28 @@ def _stopped_before_open(session: Session) -> bool:
     return session.stopping()
 
 
-async def connect(session: Session, *, demo: bool = False) -> ClusterConnection:
+async def connect(session: Session, *, start_local: bool = False) -> ClusterConnection:
     """Find or start the cluster and wait for its leader, without writing. Returns at once after a stop. Raises as
     `open_cluster` does, and StoppedError if it was stopped before the system was identified."""
     try:
         with environment_hint(session.settings):
-            return await _connect(session, demo=demo)
+            return await _connect(session, start_local=start_local)
     except CrashAtStartError as error:
         if session.settings.as_trial and not session.is_sample:  # it repeats a hunt's trial
             error.exit_code = EXIT_UNAVAILABLE
         raise
 
 
-async def _connect(session: Session, *, demo: bool) -> ClusterConnection:
+async def _connect(session: Session, *, start_local: bool) -> ClusterConnection:
     earlier = session.connection
     await session.close_connection()
     if earlier is not None:
         earlier.monitor.end_unobserved_time()
-    session.uses_local_cluster = demo
+    session.uses_local_cluster = start_local
     processes = None
-    if demo:
+    if start_local:
         session.report_phase(Phase.STARTING, session.settings.local_cluster_text)
-        started = await start_and_identify_demo(session.make_demo, session.settings, session.stops.activity)
+        started = await start_and_identify(session.make_local_cluster, session.settings, session.stops.activity)
         processes, found, session.settings = started
         if started.other_ports_text:
             session.notice(started.other_ports_text)
@@ -176,7 +176,7 @@ async def _connect(session: Session, *, demo: bool) -> ClusterConnection:
         # Nodes that were down during system detection may have come up as another system.
         if not found.assumed or (await find_cluster(settings)).assumed:
             raise
-        return await _connect(session, demo=False)
+        return await _connect(session, start_local=False)
     if not session.interactive and not settings.traits.only_monitors:
         await require_consistent_members(session)
     return cluster

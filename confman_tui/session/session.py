@@ -29,7 +29,7 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up, impaired_nodes_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import (
     ClusterRestarted,
     Event,
@@ -72,7 +72,7 @@ class Session:
         self,
         settings: Settings,
         emit: Sink,
-        make_demo: MakeDemo,
+        make_local_cluster: MakeLocalCluster,
         *,
         interactive: bool = False,
         clock: Clock = now,
@@ -118,7 +118,7 @@ class Session:
         """After `close`: a sentence on the nodes' disk space that stays used for good, if any does."""
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
-        self.make_demo = make_demo
+        self.make_local_cluster = make_local_cluster
         self.connection_class = connection_class
         self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
         self._closed = False

@@ -30,7 +30,7 @@ from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Event, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
@@ -58,7 +58,7 @@ JOIN_TIMEOUT_S = 8.0
 _Arguments = TypeVarTuple("_Arguments")
 _FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", open_cluster, prepares_data=True, allowed_in_watch=True)
 _START_DEMO_ACTIVITY = Activity(
-    "starting the demo cluster", partial(open_cluster, demo=True), prepares_data=True, allowed_in_watch=True
+    "starting the demo cluster", partial(open_cluster, start_local=True), prepares_data=True, allowed_in_watch=True
 )
 
 
@@ -73,10 +73,12 @@ class SessionCommand(msgspec.Struct, frozen=True):
 class SessionThread:
     """Implements `confman_tui.session.commands.SessionCommands`, which documents the commands, over a `Session`."""
 
-    def __init__(self, settings: Settings, make_demo: MakeDemo, command: SessionCommand | None = None) -> None:
+    def __init__(
+        self, settings: Settings, make_local_cluster: MakeLocalCluster, command: SessionCommand | None = None
+    ) -> None:
         self._command = command
         self._settings = settings
-        self._make_demo = make_demo
+        self._make_local_cluster = make_local_cluster
         self._thread: threading.Thread | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._session: Session | None = None
@@ -100,7 +102,7 @@ class SessionThread:
         settings = ended.settings
         if ended.uses_local_cluster:  # it starts again, and may issue another key
             settings = replace(settings, api_key=self._settings.api_key)
-        successor = SessionThread(settings, self._make_demo)
+        successor = SessionThread(settings, self._make_local_cluster)
         successor._confirmed_bytes = ended.confirmed_bytes
         if ended.uses_local_cluster:
             successor._first_activity = _START_DEMO_ACTIVITY
@@ -192,7 +194,9 @@ class SessionThread:
         self._quit_event_on_loop = asyncio.Event()
         command = self._command
         first = self._first_activity
-        session = self._session = session_for(self._settings, self._emit, self._make_demo, interactive=command is None)
+        session = self._session = session_for(
+            self._settings, self._emit, self._make_local_cluster, interactive=command is None
+        )
         session.confirmed_bytes = self._confirmed_bytes
         session.starts_engine = not self._defers_engine
         if command is not None:
@@ -293,7 +297,7 @@ class SessionThread:
     def retry(self) -> None:
         self._post(ActivityRunner.begin, _FIND_CLUSTER_ACTIVITY)
 
-    def start_demo(self) -> None:
+    def start_local_cluster(self) -> None:
         self._post(ActivityRunner.cancel_connect_and_begin, _START_DEMO_ACTIVITY)
 
     def stop(self) -> None:

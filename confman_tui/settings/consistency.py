@@ -279,7 +279,7 @@ def _needs_relay(settings: Settings) -> bool:
         return False
     if settings.demo_rtt_ms:
         return True
-    if not FaultInjectionMethods.from_settings(settings, demo=True).has_relay:
+    if not FaultInjectionMethods.from_settings(settings, is_local_cluster=True).has_relay:
         return False
     if settings.traits.runs_fault_rounds:
         return fault_kind_of_drill(settings.fault).affects_links

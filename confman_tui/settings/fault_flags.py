@@ -25,7 +25,9 @@ def check_fault_flags(draft: SettingsDraft) -> None:
     _check_peer_placeholders(methods)
     _check_drill_fault(draft, methods)
     is_dashboard = draft.traits.offers_every_run and not draft.settings.headless
-    if not (draft.settings.allow_faults or ((methods.injects_by_command or is_dashboard) and not methods.demo)):
+    if not (
+        draft.settings.allow_faults or ((methods.injects_by_command or is_dashboard) and not methods.is_local_cluster)
+    ):
         draft.refuse_flags(["restart-cmd"], "{flag} needs --allow-faults")
     _check_quorum_guard(draft)
 

@@ -22,7 +22,7 @@ from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
-    DrillEnded,
+    DrillResult,
     Event,
     LateWritesFound,
     Level,
@@ -237,7 +237,7 @@ class ConfmanApp(
     def _open_dialog_for(self, event: Event) -> None:
         if isinstance(event, ConfirmationNeeded):
             self.confirm_seeding(event.volume)
-        elif isinstance(event, DrillEnded) and not self.state.command:
+        elif isinstance(event, DrillResult) and not self.state.command:
             self.action_rounds()
         elif isinstance(event, SeriesEnded):
             self._has_unseen_series = True

@@ -26,7 +26,7 @@ _COLOR_KEY_BY_STATE: dict[NodeState, str] = {
     NodeState.NOT_READY: "warn",
     NodeState.REFUSED: "alarm",
     NodeState.SILENT: "silent",
-    NodeState.NOT_CONFMAN: "alarm",
+    NodeState.UNKNOWN_SYSTEM: "alarm",
     NodeState.WRONG: "alarm",
     NodeState.SERVER_ERROR: "alarm",
 }
@@ -46,7 +46,7 @@ STATE_HELP = {
     NodeState.STALE_LEADER: "claims to be leader in an old term",
     NodeState.REFUSED: "nothing listens on its port",
     NodeState.SILENT: "accepts connections but does not respond",
-    NodeState.NOT_CONFMAN: "another service responds on its port",
+    NodeState.UNKNOWN_SYSTEM: "another service responds on its port",
     NodeState.WRONG: "its status has invalid values",
     NodeState.SERVER_ERROR: "responds with an error in place of its status",
     NodeState.THROTTLED: "rate-limits the polls: its state is unknown",

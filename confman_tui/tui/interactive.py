@@ -22,7 +22,7 @@ from confman_tui.core.forced_exit import exit_now
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, Settings
@@ -46,12 +46,12 @@ def run_dashboard(resolved: ResolvedSettings, session: SessionThread, print_resu
     return _finish([run_session(ConfmanApp(session, dashboard_options(resolved)), session, (), print_result)])
 
 
-def run_live_runner(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo) -> int:
+def run_live_runner(plan: HuntPlan | ExperimentPlan, make_local_cluster: MakeLocalCluster) -> int:
     """Run ``hunt`` or ``ab`` on the dashboard, print the result, and return the exit code."""
     prepare_locust()
     from confman_tui.tui.runners.run import make_runner_app, run_to_end
 
-    app = make_runner_app(plan, make_demo, plan.settings.theme)
+    app = make_runner_app(plan, make_local_cluster, plan.settings.theme)
     sys.stderr.write(f"{plan.announcement}\n")
     return _finish([run_to_end(app, lambda: None)])
 
@@ -106,9 +106,9 @@ class DashboardStage:
 class Stages:
     """Runs one stage after the other, and keeps their outcomes for the summary."""
 
-    def __init__(self, make_demo: MakeDemo, interrupted: threading.Event) -> None:
+    def __init__(self, make_local_cluster: MakeLocalCluster, interrupted: threading.Event) -> None:
         """``interrupted`` is set by a signal that arrives while no app runs."""
-        self._make_demo = make_demo
+        self._make_local_cluster = make_local_cluster
         self._interrupted = interrupted
         self._outcomes: list[StageOutcome] = []
         self._latest_app: ConfmanApp | None = None
@@ -163,7 +163,7 @@ class Stages:
         has_no_result = self._outcomes[-1].badge is None and not app.state.cluster_found
         if (has_no_result or before.session.discard_empty_watch()) and app.crash is None:
             self._outcomes.pop()
-        session = SessionThread(settings, self._make_demo)
+        session = SessionThread(settings, self._make_local_cluster)
         options = replace(before.options, cluster_settings=settings, theme=app.theme)
         return DashboardStage(ConfmanApp(session, options), session, options)
 
@@ -172,7 +172,7 @@ class Stages:
         from confman_tui.tui.runners.run import make_runner_app, run_to_end
 
         prepare_locust()  # a watch has not imported it
-        runner_app = make_runner_app(plan, self._make_demo, before.app.theme)
+        runner_app = make_runner_app(plan, self._make_local_cluster, before.app.theme)
         if not self._may_begin(runner_app):
             return None
         outcome = run_to_end(runner_app, partial(print_earlier_failure, self._outcomes))

@@ -13,8 +13,8 @@ from textual.message import Message
 from confman_tui.core.clock import Clock, now
 from confman_tui.session.events import (
     ClusterChanged,
+    CpuUseSampled,
     Event,
-    GeneratorWatched,
     HealthChanged,
     NodesSampled,
     ProgressMade,
@@ -23,7 +23,7 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 
-_READINGS = (ProgressMade, WritesAcknowledged, GeneratorWatched, NodesSampled, UnsavedLinesRead, ThresholdsChanged)
+_READINGS = (ProgressMade, WritesAcknowledged, CpuUseSampled, NodesSampled, UnsavedLinesRead, ThresholdsChanged)
 """The events that can wait for the next redraw."""
 
 

@@ -14,7 +14,7 @@ from dataclasses import replace
 
 from confman_tui.core import signals
 from confman_tui.core.importing import collector_paused
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.session_thread import JOIN_TIMEOUT_S, SessionThread
 from confman_tui.settings import ResolvedSettings
 from confman_tui.tui.start_options import PlanExperiment, PlanHunt, dashboard_options
@@ -23,7 +23,7 @@ from confman_tui.tui.terminal.capabilities import drop_misleading_variables
 
 def run_interactive(
     resolved: ResolvedSettings,
-    make_demo: MakeDemo,
+    make_local_cluster: MakeLocalCluster,
     plan_experiment: PlanExperiment | None = None,
     plan_hunt: PlanHunt | None = None,
 ) -> int:
@@ -31,7 +31,7 @@ def run_interactive(
     sessions, hunts and experiments."""
     options = replace(dashboard_options(resolved), plan_experiment=plan_experiment, plan_hunt=plan_hunt)
     drop_misleading_variables(os.environ)  # before the session's thread reads them
-    session = SessionThread(resolved.settings, make_demo)
+    session = SessionThread(resolved.settings, make_local_cluster)
     interrupted = threading.Event()
 
     def on_signal(name: str) -> None:
@@ -49,4 +49,4 @@ def run_interactive(
             session.quit()
             session.join(JOIN_TIMEOUT_S)
             raise
-        return Stages(make_demo, interrupted).run(first)
+        return Stages(make_local_cluster, interrupted).run(first)

@@ -14,7 +14,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.findings import findings_of
-from confman_tui.results.model import DrillEnded, Trend
+from confman_tui.results.model import DrillResult, Trend
 from confman_tui.results.reasons.statements import GeneratorWasLimit, NodeLost, ResultsInvalid
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.trend import not_steady_text
@@ -72,7 +72,7 @@ def run_note(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str
     return "; ".join(notes)
 
 
-def drill_sentence(drill: DrillEnded) -> str:
+def drill_sentence(drill: DrillResult) -> str:
     """Return the ``verdict`` of a drill's JSON: its rounds, what went wrong in them, and what became of its writes."""
     if drill.is_saved_verdict:
         return drill.verdict

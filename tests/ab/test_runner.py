@@ -11,9 +11,9 @@ import pytest
 from confman_tui.ab import runner
 from confman_tui.ab.model import Measurement
 from confman_tui.core.errors import ClusterError, ExitReason
-from confman_tui.core.machine.core_wait import StarvationWatch
+from confman_tui.core.machine.core_wait import StarvationMeter
 from confman_tui.results.pauses import Disturbance, pause_text
-from confman_tui.session.fresh_cluster.pause_watch import Clocks, Pause, PauseWatch
+from confman_tui.session.fresh_cluster.pause_detector import Clocks, Pause, PauseDetector
 from tests.support.experiments import plan_of
 from tests.support.launches import write_program
 from tests.support.machines import NODES_FILL, OTHERS_FILL
@@ -60,13 +60,13 @@ def experiment(tmp_path, monkeypatch):
             def findings_with_example(self, reasons):
                 return ()
 
-        class Watch(PauseWatch):
+        class Watch(PauseDetector):
             def __exit__(self, *_):
                 super().__exit__()
                 self.pause = taken[-1].pause
 
         monkeypatch.setattr(runner, "SampleTaker", Taker)
-        monkeypatch.setattr(runner, "PauseWatch", Watch)
+        monkeypatch.setattr(runner, "PauseDetector", Watch)
         return await runner.ExperimentRunner(plan_of(f"./old ./new {flags}"), None, lambda _: None, Random(1)).run()
 
     return run
@@ -152,7 +152,7 @@ async def test_an_error_before_anything_was_measured_saves_nothing(experiment, t
 )
 def test_what_counts_as_a_pause(after, continued, cause):
     readings, handler = iter([Clocks(0.0, 0.0, 0.0)]), signal.getsignal(signal.SIGCONT)
-    with PauseWatch(lambda: next(readings, after)) as watch:
+    with PauseDetector(lambda: next(readings, after)) as watch:
         if continued:
             signal.raise_signal(signal.SIGCONT)
     assert (watch.pause and watch.pause.cause) == cause
@@ -173,8 +173,8 @@ def test_what_counts_as_a_pause(after, continued, cause):
 def test_a_standstill_gets_only_the_cause_that_was_measured(waited_s, continued, machine, text):
     readings = iter([Clocks(0.0, 0.0, 0.0)])
     waits = iter([0.0])
-    starvation = StarvationWatch(lambda: {1: next(waits, waited_s)})
-    with PauseWatch(lambda: next(readings, Clocks(8.1, 8.1, 0.0)), starvation) as watch:
+    starvation = StarvationMeter(lambda: {1: next(waits, waited_s)})
+    with PauseDetector(lambda: next(readings, Clocks(8.1, 8.1, 0.0)), starvation) as watch:
         if continued:
             signal.raise_signal(signal.SIGCONT)
     assert pause_text(*watch.pause_on(machine)) == text

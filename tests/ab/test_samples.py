@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.ab import runner
 from confman_tui.session.fresh_cluster.fresh_run import FreshRun
-from confman_tui.session.fresh_cluster.pause_watch import PauseWatch
+from confman_tui.session.fresh_cluster.pause_detector import PauseDetector
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.experiments import plan_of
 from tests.support.simulation.cluster import SimulatedCluster
@@ -16,7 +16,7 @@ from tests.support.simulation.session import simulated_session
 pytestmark = pytest.mark.heavy
 
 
-class WatchWithoutPauses(PauseWatch):
+class WatchWithoutPauses(PauseDetector):
     """A pause of the real machine is none in simulated time."""
 
     def __exit__(self, *_):
@@ -29,7 +29,7 @@ def first_samples(simulation, monkeypatch):
     """Runs an experiment until this many samples have ended, and returns them."""
 
     async def run(line, count):
-        def make_session(settings, emit, make_demo):
+        def make_session(settings, emit, make_local_cluster):
             cluster.begin_anew(settings)
             return simulated_session(settings, emit, cluster)
 
@@ -38,7 +38,7 @@ def first_samples(simulation, monkeypatch):
                 experiment.stop()
 
         monkeypatch.setattr(FreshRun, "__init__", partialmethod(FreshRun.__init__, make_session=make_session))
-        monkeypatch.setattr(runner, "PauseWatch", WatchWithoutPauses)
+        monkeypatch.setattr(runner, "PauseDetector", WatchWithoutPauses)
         async with SimulatedCluster(outage_s=0.8) as cluster:
             experiment = runner.ExperimentRunner(plan_of(f"--demo {line}"), lambda settings: cluster, stop_in_time)
             result = await experiment.run()

@@ -8,6 +8,7 @@ import pytest
 from confman_tui.ab.json_file import read_experiment
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.cli import main
+from confman_tui.results.run_kind import RunKind
 from tests.support.compared_runs import keep
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 
@@ -15,7 +16,7 @@ from tests.support.experiments import drifting_pairs, experiment_of, keep_experi
 @pytest.fixture
 def folder(tmp_path, monkeypatch):
     monkeypatch.delenv("GITHUB_STEP_SUMMARY", raising=False)
-    keep(tmp_path, "write-stress-10u-A1", kind="step", parent="the-experiment", sample="A1")
+    keep(tmp_path, "write-stress-10u-A1", kind=RunKind.STEP, parent="the-experiment", sample="A1")
     return keep_experiment(tmp_path, experiment_of(drifting_pairs(8, 0.6), b="<i>new"))
 
 

@@ -25,11 +25,11 @@ from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     ClusterChanged,
+    CpuUseSampled,
     ElectionMeasured,
     Event,
     FactObserved,
     FaultCaused,
-    GeneratorWatched,
     SampleRecorded,
     ScenarioStarted,
     WindowClosed,
@@ -76,7 +76,7 @@ def hour(seconds: int, requests: int) -> Iterator[tuple[float, Event]]:
         if alert and number % ELECTION_EVERY_S == 0:
             yield from election(at, leader, term)
         watched = GeneratorSample(at + 1, 1.0, 0.5, 1.1, 0.001, 0.002, 0.0, dict.fromkeys(NODES, 0.2))
-        yield at + 1, GeneratorWatched(watched)
+        yield at + 1, CpuUseSampled(watched)
         sample = replace(screen_story.sample(at, requests), latencies=shapes[number % len(shapes)])
         yield at + 1, SampleRecorded("write-10u", sample, NODES[leader], term, watched)
 

@@ -23,6 +23,7 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
 from confman_tui.session.event_log.replay import RecordedEvents
@@ -33,7 +34,7 @@ from confman_tui.session.events import (
     Event,
     FactObserved,
     MetricsScraped,
-    WatchModeChanged,
+    PollingModeChanged,
 )
 from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.settings.scenarios import CATALOGUE
@@ -61,13 +62,13 @@ def watched(seconds: int) -> Iterator[tuple[float, Event]]:
         every = 20 if second in BAD_NIGHT else 7_200
         if second and second % every == 0:
             term, origin = term + 1, at
-            yield at, WatchModeChanged(True, at, "no answer yet", MonitoringIntervals())
+            yield at, PollingModeChanged(True, at, "no answer yet", MonitoringIntervals())
             yield at, FactObserved(Fact(FactKind.LEADER_LOST, at, NODES[(term - 1) % 3], term - 1))
             yield at + 1, FactObserved(Fact(FactKind.LEADER_SERVING, at + 1, NODES[term % 3], term))
             yield at + 1, ElectionMeasured(result_samples.election(origin=at, fault=None))
         trouble = second > 8 and at - origin < 8
         if at - origin == 8:
-            yield at, WatchModeChanged(False, at, "", MonitoringIntervals())
+            yield at, PollingModeChanged(False, at, "", MonitoringIntervals())
         for turn in range(20 if trouble else 1):
             moment = at + turn / 20
             view = screen_story.view(moment, leader=term % 3, term=term, since=origin)
@@ -113,7 +114,7 @@ def main() -> int:
     state.watch_summary = WatchSummary()
     analysis = Analysis()
     with tempfile.TemporaryDirectory() as folder:
-        manifest = Manifest(id="week", kind="watch", started=START, scenario="watch", tier="")
+        manifest = Manifest(id="week", kind=RunKind.WATCH, started=START, scenario="watch", tier="")
         recording = Recording(RunFolder(Path(folder), manifest), START, (), sys.exit, sparse=True)
         began = time.process_time()
         for at, observed in watched(round(days * DAY_S)):

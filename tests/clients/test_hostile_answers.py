@@ -180,7 +180,7 @@ async def test_headers_without_an_end_are_given_up():
         with pytest.raises(ClusterError):
             await client.list_namespaces(node.url)
         (poll,) = await poll_once((node.url,), deadline_s=DEADLINE_S)
-        assert poll.kind is PollKind.NOT_CONFMAN
+        assert poll.kind is PollKind.UNKNOWN_SYSTEM
         assert poll.detail == "does not speak HTTP: endless headers or chunks", "can follow the node's name"
 
 
@@ -198,7 +198,7 @@ async def test_headers_without_an_end_are_given_up():
 async def test_a_poll_of_such_a_node_reports_the_reason(reply, words):
     async with hostile(reply) as node:
         (poll,) = await poll_once((node.url,), deadline_s=DEADLINE_S)
-        assert poll.kind is PollKind.NOT_CONFMAN
+        assert poll.kind is PollKind.UNKNOWN_SYSTEM
         assert words in poll.detail
         assert node.keys_received == 0
         await node.server.all_closed()

@@ -118,7 +118,7 @@ async def test_a_server_without_tls_is_reported():
 
     async with serving(plain) as node:
         poll = await polled(node.url.replace("http:", "https:"), make_context(DEFAULT_TLS_OPTIONS))
-        assert poll.kind is PollKind.NOT_CONFMAN
+        assert poll.kind is PollKind.UNKNOWN_SYSTEM
         assert poll.detail.startswith("does not speak TLS")
 
 

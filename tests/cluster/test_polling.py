@@ -64,15 +64,15 @@ def test_a_leaders_address_is_the_same_with_and_without_a_slash(leader):
 @pytest.mark.parametrize(
     ("status", "body", "kind"),
     [
-        (404, b"", PollKind.NOT_CONFMAN),
-        (200, b"", PollKind.NOT_CONFMAN),
-        (200, b"<html>", PollKind.NOT_CONFMAN),
-        (200, b"\xff\xfe", PollKind.NOT_CONFMAN),
-        (200, b"[]", PollKind.NOT_CONFMAN),
-        (200, b'{"status":"ok"}', PollKind.NOT_CONFMAN),
-        (200, b'{"cluster":{}}', PollKind.NOT_CONFMAN),
-        (200, b'{"cluster":' * 5000, PollKind.NOT_CONFMAN),
-        (302, json.dumps(READY).encode(), PollKind.NOT_CONFMAN),
+        (404, b"", PollKind.UNKNOWN_SYSTEM),
+        (200, b"", PollKind.UNKNOWN_SYSTEM),
+        (200, b"<html>", PollKind.UNKNOWN_SYSTEM),
+        (200, b"\xff\xfe", PollKind.UNKNOWN_SYSTEM),
+        (200, b"[]", PollKind.UNKNOWN_SYSTEM),
+        (200, b'{"status":"ok"}', PollKind.UNKNOWN_SYSTEM),
+        (200, b'{"cluster":{}}', PollKind.UNKNOWN_SYSTEM),
+        (200, b'{"cluster":' * 5000, PollKind.UNKNOWN_SYSTEM),
+        (302, json.dumps(READY).encode(), PollKind.UNKNOWN_SYSTEM),
         (200, body_with(role="candidate"), PollKind.WRONG),
         (200, body_with(role=None), PollKind.WRONG),
         (200, body_with(term=-1), PollKind.WRONG),
@@ -165,7 +165,7 @@ async def test_a_listener_that_hangs_up_is_reset():
 async def test_garbage_is_not_confman():
     for garbage in (b"SSH-2.0-OpenSSH_9.6\r\n\r\n", b"\x00\x01\x02\r\n\r\n", http(200, "hello"), http(404)):
         async with answering(garbage) as server:
-            assert (await one_poll(server.url)).kind is PollKind.NOT_CONFMAN
+            assert (await one_poll(server.url)).kind is PollKind.UNKNOWN_SYSTEM
 
 
 async def test_an_endless_answer_ends_at_the_deadline_or_at_its_size():
@@ -189,7 +189,7 @@ async def test_an_endless_answer_ends_at_the_deadline_or_at_its_size():
         assert poll.kind is PollKind.TIMEOUT
         assert poll.answered - poll.sent >= 0.2
     async with serving(flood) as server:
-        assert (await one_poll(server.url)).kind is PollKind.NOT_CONFMAN
+        assert (await one_poll(server.url)).kind is PollKind.UNKNOWN_SYSTEM
 
 
 class Polls(list[Poll]):

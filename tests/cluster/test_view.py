@@ -291,7 +291,7 @@ def test_leadership_that_moves_between_two_polls_is_lost_and_won_once(settled):
         (PollKind.REFUSED, NodeState.REFUSED, FactKind.NODE_DOWN),
         (PollKind.RESET, NodeState.REFUSED, FactKind.NODE_DOWN),
         (PollKind.TIMEOUT, NodeState.SILENT, FactKind.NOT_ANSWERING),
-        (PollKind.NOT_CONFMAN, NodeState.NOT_CONFMAN, FactKind.NODE_WRONG),
+        (PollKind.UNKNOWN_SYSTEM, NodeState.UNKNOWN_SYSTEM, FactKind.NODE_WRONG),
         (PollKind.WRONG, NodeState.WRONG, FactKind.NODE_WRONG),
         (PollKind.ERROR, NodeState.WRONG, FactKind.NODE_WRONG),
     ],

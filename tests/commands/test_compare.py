@@ -7,6 +7,7 @@ import shutil
 import pytest
 
 from confman_tui.cli import main
+from confman_tui.results.run_kind import RunKind
 from tests.support.compared_runs import in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.result_samples import START
 
@@ -118,9 +119,9 @@ def test_a_run_id_includes_its_repeats_and_steps(tmp_path, capsys):
         for number in range(1, 5):
             group = {"group": f"{name}-1", "repeat": number, "repeats": 4, "started": START + seed + number}
             keep(tmp_path, f"{name}-{number}", result_of_seed(seed + number), **group)
-        keep(tmp_path, f"series-{name}", result_of_seed(seed), kind="series", scenario="write-10u_users")
+        keep(tmp_path, f"series-{name}", result_of_seed(seed), kind=RunKind.SERIES, scenario="write-10u_users")
         for users in (10, 50):
-            step = {"kind": "step", "parent": f"series-{name}", "scenario": f"write-{users}u", "users": users}
+            step = {"kind": RunKind.STEP, "parent": f"series-{name}", "scenario": f"write-{users}u", "users": users}
             keep(tmp_path, f"step-{name}-{users}", result_of_seed(seed + users), **step)
     assert compare(tmp_path, "old-2", "new-1", "--json") == 0
     (found,) = json.loads(capsys.readouterr().out)["comparisons"]

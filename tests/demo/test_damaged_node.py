@@ -137,7 +137,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
     with DemoCluster(3, ports="auto", election_timeout_ms=FAST) as cluster:
         wait_agreed(cluster)
         dead, alive, _ = cluster.urls
-        means = FaultInjectionMethods(demo=True)
+        means = FaultInjectionMethods(is_local_cluster=True)
         injector = FaultInjector(FaultLog(view_of(cluster.urls, cluster.urls)), cluster, means, local=cluster)
         with pytest.raises(FaultRefusedError, match="nothing to undo"):
             injector.inject(FaultKind.RESTART, dead)

@@ -8,7 +8,7 @@ import httpx
 import pytest
 import trustme
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.clients.discovery.diagnosis import diagnose
 from confman_tui.clients.tls import TlsOptions, make_context, plain_context
 from confman_tui.launch.etcd import EtcdCluster
@@ -180,7 +180,7 @@ async def test_the_dashboard_writes_nothing_until_a_scenario_starts(tmp_path):
     with etcd_members(1) as cluster:
         settings = settings_for(cluster.urls[0], tmp_path, ("duration", "1"), ("probe", "10ms"), ("tier", "large"))
         events = RecordedEvents()
-        session = Session(settings, events, make_demo, interactive=True)
+        session = Session(settings, events, make_local_cluster, interactive=True)
         try:
             await open_cluster(session)
             await changes.choose_tier(session, "small")

@@ -6,7 +6,7 @@ import shutil
 import httpx
 import pytest
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.settings import resolve
 from tests.support.hosted_program import hosted_document
 from tests.support.launches import check_manual_file_survives_a_kill, run_manual_file, statuses_of
@@ -43,7 +43,7 @@ def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
     variables = ["ETCD_HEARTBEAT_INTERVAL=77", "ETCD_SNAPSHOT_COUNT=3"]
     settings = resolve("status", {"launch": program, "launch-env": variables, "demo-nodes": "1"}, {}).settings
     assert settings.demo_timing == ""
-    with make_demo(settings) as cluster:
+    with make_local_cluster(settings) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         ((url, folder),) = cluster.node_folders.items()
         for _ in range(5):

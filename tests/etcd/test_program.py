@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
@@ -101,7 +101,7 @@ async def test_on_the_screen_a_killed_leader_is_followed_by_another_and_comes_ba
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
     prepare_locust()
     said = {**DEMO, "duration": "5s", "rate": "20", "output-dir": str(tmp_path / "results")}
-    session = SessionThread(resolve("bench", said, {}, tmp_path / "no-config.toml", None).settings, make_demo)
+    session = SessionThread(resolve("bench", said, {}, tmp_path / "no-config.toml", None).settings, make_local_cluster)
     app = ConfmanApp(session, UiOptions(tmp_path / "results"))
     state = app.state
 

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import ClusterRestarted
@@ -43,7 +43,7 @@ async def test_an_emptied_cluster_is_seeded_again_and_a_missing_key_is_lost(tmp_
     with etcd_members(1) as cluster:
         flags = {"duration": "1s", "rate": "20", "poll-timeout": "5s"}
         settings = settings_for(",".join(cluster.urls), tmp_path, *flags.items())
-        session = Session(settings, recorded, make_demo, interactive=True)
+        session = Session(settings, recorded, make_local_cluster, interactive=True)
         try:
             await open_cluster(session)
             await run_scenarios_in_turn(session, ["write-1u"])

@@ -18,7 +18,7 @@ KILL, PAUSE, RESUME = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME
 ISOLATE, HEAL, RESTART = FaultKind.ISOLATE, FaultKind.HEAL, FaultKind.RESTART
 
 
-DEMO = FaultInjectionMethods(demo=True)
+DEMO = FaultInjectionMethods(is_local_cluster=True)
 
 
 def means(allow=True, restart=True):

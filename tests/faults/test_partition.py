@@ -17,7 +17,7 @@ from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 from tests.support.waiting import wait_for
 
 PARTITION, HEAL, KILL = FaultKind.PARTITION, FaultKind.HEAL, FaultKind.KILL
-DEMO = FaultInjectionMethods(demo=True)
+DEMO = FaultInjectionMethods(is_local_cluster=True)
 
 
 @pytest.fixture

@@ -25,7 +25,9 @@ class SlowToEnd(Nodes):
 
 
 def local_injector(nodes):
-    return FaultInjector(FaultLog(view_of(NODES, NODES)), nodes, FaultInjectionMethods(demo=True), local=nodes)
+    return FaultInjector(
+        FaultLog(view_of(NODES, NODES)), nodes, FaultInjectionMethods(is_local_cluster=True), local=nodes
+    )
 
 
 def test_a_users_cluster_never_gets_a_power_cut():

@@ -27,7 +27,7 @@ from tests.support.result_samples import election
 
 KILL, STOP, RESTART = FaultKind.KILL, FaultKind.STOP, FaultKind.RESTART
 PAUSE, RESUME, PARTITION, HEAL = FaultKind.PAUSE, FaultKind.RESUME, FaultKind.PARTITION, FaultKind.HEAL
-DEMO = FaultInjectionMethods(demo=True)
+DEMO = FaultInjectionMethods(is_local_cluster=True)
 
 
 def injector_of(view=None, methods=DEMO):

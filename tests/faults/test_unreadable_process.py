@@ -49,7 +49,7 @@ def test_the_other_nodes_are_found_and_their_cpu_is_measured(make_unreadable, qu
         assert processes_of([bad, good])[good].pid == find_listener(good).pid == process.pid
         assert process.pid in {each.pid for each in processes_of_tree(tmp_path, os.getpgid(0))}
         for launched in (None, lambda: pids):
-            meter = CpuMeter(pids, demo_pids=launched, responding=lambda: pids)
+            meter = CpuMeter(pids, local_cluster_pids=launched, responding=lambda: pids)
             meter.read()
             assert good in meter.read().nodes
         monkeypatch.undo()

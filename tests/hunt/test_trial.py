@@ -6,7 +6,7 @@ from confman_tui.hunt.model import ViolationKind
 from confman_tui.hunt.search import plan, runner
 from confman_tui.hunt.search.trial import concluded_trial
 from confman_tui.results.pauses import Disturbance
-from confman_tui.session.fresh_cluster.pause_watch import Pause
+from confman_tui.session.fresh_cluster.pause_detector import Pause
 from tests.support.hunts import simulated_runner
 from tests.support.simulation.cluster import SimulatedCluster
 

@@ -9,7 +9,7 @@ from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import full_disk_finding
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.faults.control import CrashAtStartError, CrashPhase, EndedNode, FullDisk
-from confman_tui.launch.failures.disk_watch import DiskWatch
+from confman_tui.launch.failures.disk_monitor import DiskMonitor
 from confman_tui.launch.failures.shutdown import fatal_line
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.settings.local_cluster.launch_file import load_launch
@@ -132,7 +132,7 @@ def test_a_full_disk_is_remembered_and_a_log_alone_does_not_prove_one(
     tmp_path, free_bytes, free_inodes, logged, is_full
 ):
     log = tmp_path / "node.log"
-    watch = DiskWatch(tmp_path, [log])
+    watch = DiskMonitor(tmp_path, [log])
     log.write_text(logged)
     watch.record(free_bytes, free_inodes)
     watch.record(5000 * MB, 1000)

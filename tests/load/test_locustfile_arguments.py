@@ -27,7 +27,7 @@ def parse(tmp_path, monkeypatch):
         noted = LocustOptions(plan(users=3, seconds=5, warmup_s=2, workload=workload))
         parser = get_parser()
         parser.add_argument("--pin", is_secret=True)
-        noted.watch(parser)
+        noted.track(parser)
         _, *words = command_line("own.py", line.split())
         return noted, parser.parse_args(words)
 

@@ -1,13 +1,13 @@
 """A standstill of the load is noticed in its own process, and a missing worker by the master."""
 
 from confman_tui.load.metrics.second_counts import SecondCounts
-from confman_tui.load.metrics.standstills import StandstillWatch
+from confman_tui.load.metrics.standstills import StandstillDetector
 from confman_tui.load.workers.master_side import merge
 from confman_tui.load.workers.master_side.merge import SampleEmitter, SecondsMerger
 
 
 def test_a_second_without_a_tick_is_a_standstill_also_if_the_sample_comes_first():
-    watch = StandstillWatch(0.0, slept_s=lambda: 0.0)
+    watch = StandstillDetector(0.0, slept_s=lambda: 0.0)
     for at in (0.05, 0.95, 2.0, 2.05):
         watch.note_running(at)
     assert watch.take(8.0) == [(0.95, 2.0), (2.05, 8.0)]
@@ -17,7 +17,7 @@ def test_a_second_without_a_tick_is_a_standstill_also_if_the_sample_comes_first(
 
 def test_a_sleep_is_a_standstill_without_length():
     readings = iter((100.0, 100.001, 700.0, 700.0))
-    watch = StandstillWatch(0.0, slept_s=lambda: next(readings))
+    watch = StandstillDetector(0.0, slept_s=lambda: next(readings))
     assert [watch.take(at) for at in (0.5, 1.0, 1.5)] == [[], [(1.0, 1.0)], []]
 
 

@@ -26,7 +26,7 @@ from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.model import DrillEnded, DrillRound, SeriesKind, ThresholdOutcome, ThresholdState, Trend, Unit
+from confman_tui.results.model import DrillResult, DrillRound, SeriesKind, ThresholdOutcome, ThresholdState, Trend, Unit
 from confman_tui.results.verdict import label_of, verdict_of
 from confman_tui.storage.runs.run_data import RunData, load_run_data, load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
@@ -50,7 +50,7 @@ def drill(*checked, **changes):
         DrillRound(number, len(checked), election().fault, good, "" if good else "too few writes", election())
         for number, good in enumerate(checked, 1)
     )
-    return replace(DrillEnded(rounds, KEPT, ""), **changes)
+    return replace(DrillResult(rounds, KEPT, ""), **changes)
 
 
 def search(*outcomes, **changes):
@@ -106,7 +106,7 @@ GENERATED = {
 
 def generated_page(name):
     one = GENERATED[name]
-    field = {DrillEnded: "drill", type(GOOD): "result"}.get(type(one), "series")
+    field = {DrillResult: "drill", type(GOOD): "result"}.get(type(one), "series")
     return saved_page(RunData("run", **{field: one}))
 
 

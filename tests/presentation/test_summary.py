@@ -19,7 +19,7 @@ from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
 from confman_tui.presentation.renderers.plain_text import head_lines
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
 from confman_tui.results.disruptions import Outage, RunFault
-from confman_tui.results.model import Change, DrillEnded, DrillRound, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import Change, DrillResult, DrillRound, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
@@ -49,7 +49,7 @@ def drill(*checked, **changes):
         DrillRound(number, len(checked), election().fault, good, "" if good else "too few writes", election())
         for number, good in enumerate(checked, 1)
     )
-    return replace(DrillEnded(rounds, result().verification, ""), **changes)
+    return replace(DrillResult(rounds, result().verification, ""), **changes)
 
 
 def test_a_result_starts_with_the_verdict_then_tiles_then_warnings_then_tables():

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from confman_tui import api
-from confman_tui.session.fresh_cluster.pause_watch import MIN_PAUSE_S
+from confman_tui.session.fresh_cluster.pause_detector import MIN_PAUSE_S
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.launches import CRASH_CAUSE, confman_build
 from tests.support.pages import unwrapped

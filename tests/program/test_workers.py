@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 import zmq
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.session.events import Phase, PhaseChanged
 from confman_tui.session.opening import open_cluster
@@ -276,7 +276,7 @@ async def test_an_interrupt_ends_the_wait_for_workers(tmp_path):
     recorded = RecordedEvents()
     with Server() as server:
         settings = settings_for(server.url, tmp_path, ("expect-workers", "1"), ("wait", "1h"))
-        session = Session(settings, recorded, make_demo)
+        session = Session(settings, recorded, make_local_cluster)
         recorded.when(
             lambda event: isinstance(event, PhaseChanged) and event.phase is Phase.GATHERING, session.interrupt
         )
@@ -293,7 +293,7 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
     recorded = RecordedEvents()
     with Server() as server:
         settings = settings_for(server.url, tmp_path, ("expect-workers", "1"), ("wait", "300ms"))
-        session = Session(settings, recorded, make_demo, interactive=True)
+        session = Session(settings, recorded, make_local_cluster, interactive=True)
         try:
             await open_cluster(session)
             assert session.is_open

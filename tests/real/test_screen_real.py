@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
@@ -39,7 +39,7 @@ async def test_an_election_is_seen_on_cards_and_timeline(young_cluster, tmp_path
     prepare_locust()
     said = {"nodes": ",".join(NODES), "output-dir": str(tmp_path / "results"), "wait": "60s"}
     settings = resolve("bench", said, {}, tmp_path / "no-config.toml", None).settings
-    session = SessionThread(settings, make_demo)
+    session = SessionThread(settings, make_local_cluster)
     app = ConfmanApp(session, UiOptions(tmp_path / "results"))
 
     async def seen(condition, what):

@@ -15,7 +15,7 @@ from confman_tui.core.errors import ExitReason
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
-from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.model import DrillResult, DrillRound
 from confman_tui.results.verdict import label_of
 from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.kinds import FaultKind
@@ -122,7 +122,7 @@ def test_a_drill(tmp_path_factory, drawn):
 def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
     unchecked = ExitReason(1, "drill: no round could be judged", "no request succeeded")
     gone = ExitReason(4, "drill: http://a:1 did not come back: refused for 30 s", "unavailable too long")
-    drill = from_json(to_json(DrillEnded((), None, "", (unchecked, gone))), DrillEnded)
+    drill = from_json(to_json(DrillResult((), None, "", (unchecked, gone))), DrillResult)
     assert [reason.word for reason in drill.reasons] == ["no round checked", "node did not come back"]
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})

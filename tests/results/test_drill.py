@@ -14,7 +14,7 @@ from confman_tui.cluster.downtime.measured import MeasuredDowntime, longest_of
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, recovery_table, rounds_table
-from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.model import DrillResult, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
@@ -37,7 +37,7 @@ def _drill():
         ),
         DrillRound(3, 3, election.fault, False, "too few writes to measure", None),
     )
-    return DrillEnded(rounds, Verification(acknowledged=10, checked=10), "2 of 3 rounds checked, no write lost.")
+    return DrillResult(rounds, Verification(acknowledged=10, checked=10), "2 of 3 rounds checked, no write lost.")
 
 
 def test_the_drills_document_has_the_names_that_were_agreed():
@@ -102,11 +102,13 @@ def test_the_cost_of_a_recovery_is_in_the_table_and_the_files(tmp_path):
 
 def test_an_inconclusive_round_never_counts():
     election = result_samples.election(without_writes_s=0.01)
-    ended = DrillEnded((DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged.")
+    ended = DrillResult(
+        (DrillRound(1, 1, election.fault, False, "no steady state", election),), None, "Nothing judged."
+    )
     assert drill_document(ended)["spread"]["without_writes_s"]["min"] is None
     assert "\nmin " not in in_pipe(ended)
     assert "round 1 inconclusive: no steady state" in in_pipe(ended)
-    assert "0 of 0 rounds checked" in in_pipe(DrillEnded((), None, "Stopped."))
+    assert "0 of 0 rounds checked" in in_pipe(DrillResult((), None, "Stopped."))
 
 
 def test_the_drills_table():
@@ -139,10 +141,10 @@ def test_a_precise_outage_does_not_hide_how_long_an_imprecise_one_may_have_been(
 def test_twenty_rounds_have_a_95th_percentile_of_their_own():
     elections = [result_samples.election(without_writes_s=1.0 + number) for number in range(20)]
     rounds = tuple(DrillRound(i + 1, 20, one.fault, True, "", one) for i, one in enumerate(elections))
-    table = in_pipe(DrillEnded(rounds, None, "Done."))
+    table = in_pipe(DrillResult(rounds, None, "Done."))
     [p95] = [line.split() for line in table.splitlines() if line.startswith("p95")]
     assert "19.00" in p95
-    assert drill_document(DrillEnded(rounds, None, "Done."))["spread"]["without_writes_s"]["p95_is_max"] is False
+    assert drill_document(DrillResult(rounds, None, "Done."))["spread"]["without_writes_s"]["p95_is_max"] is False
 
 
 def test_a_round_in_which_the_leader_stalled_names_one_term():
@@ -166,7 +168,7 @@ def test_moments_of_a_round_have_one_origin(first_write_s, longer):
 def test_a_wide_row_of_the_drill_is_shown_whole():
     fault = Fault(FaultKind.ISOLATE, "http://127.0.0.1:21234", 1.0, "drill")
     election = result_samples.election(fault=fault, term_before=98, term_after=99)
-    table = in_pipe(DrillEnded((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
+    table = in_pipe(DrillResult((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
     assert "50 ?   127.0.0.1:21234" in table
     assert all(len(line) <= 100 for line in table.splitlines())
 

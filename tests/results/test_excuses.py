@@ -11,7 +11,7 @@ from confman_tui.core import errors
 from confman_tui.core.errors import Reason
 from confman_tui.faults.control import CrashPhase
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.model import DrillEnded
+from confman_tui.results.model import DrillResult
 from confman_tui.results.reasons.consequences import cause_of
 from confman_tui.results.reasons.excuses import as_counted_by
 from tests.support.result_samples import NODES, outcome, result
@@ -44,7 +44,7 @@ def test_only_overload_is_excused_and_only_in_a_capacity_search(exit_code, failu
 def test_a_drill_excuses_only_that_its_load_had_no_success(exit_code, counts):
     finding = finding_with(exit_code)
     load = result()
-    assert as_counted_by(DrillEnded((), load=load), load, finding) == (finding if counts else None)
+    assert as_counted_by(DrillResult((), load=load), load, finding) == (finding if counts else None)
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, ExitReason, exit_cod
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
-from confman_tui.results.model import DrillEnded
+from confman_tui.results.model import DrillResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.wording.verdicts import exit_code_lines
 from tests.support import result_samples
@@ -84,7 +84,7 @@ def test_exit_code_of_an_inconclusive_verification(verification, code):
 
 
 def test_all_reasons_are_printed_once_the_deciding_one_first():
-    drill = DrillEnded((), None, "broken", (ExitReason(4, "the limit was broken"),))
+    drill = DrillResult((), None, "broken", (ExitReason(4, "the limit was broken"),))
     unsaved = unsaved_file_finding("small-x_summary.json can't be written: the disk is full")
     command = CommandResult((replace(FAILED, verification=STOPPED), FAILED, drill), (unsaved,))
     assert exit_code_lines(command.verdict) == [

@@ -31,7 +31,7 @@ from confman_tui.presentation.building.command_pages import command_pages, led_b
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.command import CommandResult
-from confman_tui.results.model import DrillEnded, RunSeries, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import DrillResult, RunSeries, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.reasons.statements import RejectedWritesUnread
 from confman_tui.results.tree import with_run
@@ -223,7 +223,7 @@ def report_page(part):
     """Return the page that the part would have once it is saved."""
     if isinstance(part, RunSeries):
         return saved_page(RunData(part.run_id, "series", series=part))
-    if isinstance(part, DrillEnded):
+    if isinstance(part, DrillResult):
         return saved_page(RunData(part.load.run_id, "drill", result=part.load, drill=part))
     return saved_page(RunData(part.run_id, result=part))
 

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 import tests.support.settling  # noqa: F401 - makes every pilot wait until its app is at rest
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import Phase
 from confman_tui.session.session_thread import SessionThread
@@ -25,7 +25,7 @@ async def test_no_failure_is_tolerated_and_a_leader_kill_needs_confirmation(syst
         monkeypatch.setenv(f"XDG_{kind}", str(tmp_path / kind.lower()))
     prepare_locust()
     flags = {"demo": True, "system": system, "demo-ports": "auto", "demo-rtt": "10ms", "output-dir": str(tmp_path)}
-    session = SessionThread(resolve("bench", flags, {}).settings, make_demo)
+    session = SessionThread(resolve("bench", flags, {}).settings, make_local_cluster)
     app = ConfmanApp(session, UiOptions(tmp_path))
     state = app.state
 

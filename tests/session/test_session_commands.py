@@ -19,11 +19,11 @@ from confman_tui.session.events import (
     NoticeGiven,
     Phase,
     PhaseChanged,
+    PollingModeChanged,
     RunDeferred,
     ScenarioEnded,
     ScenarioStarted,
     SweepRefused,
-    WatchModeChanged,
 )
 from confman_tui.settings import resolve, volume
 from confman_tui.settings.command_line import parse
@@ -146,7 +146,7 @@ async def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(demo):
     async with started(session_of(NOBODY)) as (session, events):
         await until(events, phase(Phase.FINDING))
         session.run_scenarios(["write-1u"])
-        session.start_demo()
+        session.start_local_cluster()
         seen = await until(events, kind(ScenarioEnded))
     assert not any(map(phase(Phase.OFFLINE), seen))
     assert not all_of(DeferredRunDropped, seen), "what was asked for is kept"
@@ -156,7 +156,7 @@ async def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(demo):
 async def test_the_next_session_has_the_demo_cluster_and_the_settings_that_the_user_chose(demo, monkeypatch):
     monkeypatch.setattr(session_thread, "SessionThread", SessionTask)
     async with started(session_of(NOBODY)) as (session, events):
-        session.start_demo()
+        session.start_local_cluster()
         *_, chosen = await until(events, lambda event: isinstance(event, ConfigurationChanged) and event.demo)
         session.configure(replace(chosen, users=7))
         await until(events, lambda event: isinstance(event, ConfigurationChanged) and event.users == 7)
@@ -219,10 +219,10 @@ async def test_a_run_waits_for_fast_polling_to_end(demo):
         await until(events, phase(Phase.IDLE))
         demo.apply(FaultKind.PAUSE, NODES[2])
         demo.later(0.5, lambda: demo.answer_again(NODES[2]))
-        await until(events, lambda event: isinstance(event, WatchModeChanged) and event.alert)
+        await until(events, lambda event: isinstance(event, PollingModeChanged) and event.alert)
         session.run_scenarios(["read-1u"])
         before = await until(events, kind(ScenarioStarted))
-    assert not all_of(WatchModeChanged, before)[-1].alert
+    assert not all_of(PollingModeChanged, before)[-1].alert
     assert any("starts in a few seconds" in notice.text for notice in all_of(NoticeGiven, before))
 
 

@@ -7,7 +7,7 @@ import time
 import psutil
 import pytest
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import (
@@ -43,7 +43,7 @@ def server():
 
 def session_of(home, *flags):
     parsed = parse([*flags, "--output-dir", str(home / "results"), "--duration", "1s"])
-    return SessionThread(resolve(parsed.command, parsed.flags, {}).settings, make_demo), queue.SimpleQueue()
+    return SessionThread(resolve(parsed.command, parsed.flags, {}).settings, make_local_cluster), queue.SimpleQueue()
 
 
 def of(server):

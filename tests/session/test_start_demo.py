@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.supervisor import DemoCluster
-from confman_tui.session.cluster_access.demo_start import start_demo
+from confman_tui.session.cluster_access.local_start import start_local_cluster
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 
@@ -29,7 +29,7 @@ async def test_ports_are_chosen_anew_when_another_program_took_one_meanwhile():
             made.append(DemoCluster(1, "auto" if made else [taken]))
             return made[-1]
 
-        demo = await start_demo(make, settings, asyncio.Event())
+        demo = await start_local_cluster(make, settings, asyncio.Event())
         try:
             assert demo is made[1]
             assert demo.pids
@@ -37,5 +37,5 @@ async def test_ports_are_chosen_anew_when_another_program_took_one_meanwhile():
             demo.stop()
         made.clear()
         with pytest.raises(UsageError, match=f"Port {taken} "):
-            await start_demo(make, replace(settings, demo_ports=(taken,)), asyncio.Event())
+            await start_local_cluster(make, replace(settings, demo_ports=(taken,)), asyncio.Event())
         assert len(made) == 1, "a port that was asked for is not replaced"

@@ -12,8 +12,9 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields
-from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import DrillResult, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import save_drill
 from tests.support import result_samples
@@ -59,10 +60,10 @@ def test_every_view_of_a_run_says_how_it_ended(said, tmp_path):
 
 
 def test_a_drill_says_it_too(tmp_path):
-    ended = DrillEnded(
+    ended = DrillResult(
         (), KEPT, "the limit was broken", (ExitReason(EXIT_UNAVAILABLE, "too long", "unavailable too long"),)
     )
-    run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **manifest_fields_of(GOOD))
+    run = kept(tmp_path, 0, GOOD, kind=RunKind.DRILL, scenario="drill", of_scenario="drill", **manifest_fields_of(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
     run.update(metrics=type(run.manifest.metrics)(**verdict_fields(verdict_of(ended))))
     assert said_by_all(tmp_path) == ("failed: write downtime over the limit", EXIT_UNAVAILABLE)

@@ -5,6 +5,7 @@ import pytest
 
 from confman_tui.results.comparison.comparability import differing_properties
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.run_kind import RunKind
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import from_fields, resolve
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS, SAVED_PARAMETERS, NextRuns, UsedParameters
@@ -20,7 +21,7 @@ def test_a_run_without_settings_has_the_flags_defaults():
 
 @pytest.mark.parametrize("field", [field for field, saved in SAVED_PARAMETERS.items() if saved.label])
 def test_runs_that_differ_in_a_saved_parameter_are_told_apart(field):
-    run = Manifest(id="a", kind="scenario", started=0.0)
+    run = Manifest(id="a", kind=RunKind.SCENARIO, started=0.0)
     old, new = (msgspec.structs.replace(run, **{field: value}) for value in (1, 2))
     assert [name for _, name, *_ in differing_properties([old], [new])] == [SAVED_PARAMETERS[field].label]
 

@@ -17,7 +17,7 @@ from confman_tui.measurement.generator_use import GAUGES, MeanAndMax
 from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.saved import ended_watch_page, saved_page
 from confman_tui.results.command import CommandResult, saved_id_of_part
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
@@ -33,7 +33,7 @@ from tests.support.result_samples import settings_for
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command, settings_of
 
-DOCUMENTS = {ScenarioResult: scenario_document, DrillEnded: drill_document, RunSeries: series_document}
+DOCUMENTS = {ScenarioResult: scenario_document, DrillResult: drill_document, RunSeries: series_document}
 CLUSTER = {"nodes": [], "leader": None, "term": None}
 FITTING_VALUES = {
     "ScenarioResult.parts": (),
@@ -59,8 +59,8 @@ def test_every_field_of_a_run_is_saved(tmp_path):
 
 
 def test_every_field_of_a_drill_is_saved(tmp_path):
-    filled = Filler(FITTING_VALUES).make(DrillEnded)
-    drill = DrillEnded(filled.rounds, load=filled.load, own_findings=filled.own_findings, stopped=True)
+    filled = Filler(FITTING_VALUES).make(DrillResult)
+    drill = DrillResult(filled.rounds, load=filled.load, own_findings=filled.own_findings, stopped=True)
     *_, path = save_drill(drill, tmp_path, "small")
     assert_same(drill, read_drill(path, drill.load))
 

@@ -10,7 +10,8 @@ from zlib import crc32
 
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.manifest import ClusterInfo, Machine, Manifest, MonitoringInfo
-from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.manifest_file import write_manifest
@@ -24,7 +25,7 @@ def manifest(id: str, **changes: Any) -> Manifest:
     """Of a run of write-10u on the demo cluster."""
     fields: dict[str, Any] = {
         "id": id,
-        "kind": "scenario",
+        "kind": RunKind.SCENARIO,
         "started": START + crc32(id.encode()) / 2**40,  # no two runs begin at the same moment
         "scenario": "write-10u",
         "of_scenario": "write-10u",
@@ -62,8 +63,8 @@ def keep_drill(output_dir: Path, id: str, rounds: tuple[DrillRound, ...], **chan
     """Keep a drill."""
     folder = output_dir / "runs" / id
     folder.mkdir(parents=True)
-    kept = manifest(id, **{"kind": "drill", "scenario": "drill", "of_scenario": "drill", **changes})
-    save_drill(DrillEnded(rounds, None, "passed"), folder, "small", CLUSTER)
+    kept = manifest(id, **{"kind": RunKind.DRILL, "scenario": "drill", "of_scenario": "drill", **changes})
+    save_drill(DrillResult(rounds, None, "passed"), folder, "small", CLUSTER)
     write_manifest(folder, kept)
     return StoredRun(kept, folder)
 

@@ -9,6 +9,7 @@ from confman_tui.ab.plan import plan_experiment
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.results.manifest import ManifestMetrics
+from confman_tui.results.run_kind import RunKind
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.storage.files.formats import write_json
@@ -71,5 +72,5 @@ def keep_experiment(output_dir, experiment, id="the-experiment"):
     folder.mkdir(parents=True)
     write_json(folder / "experiment.json", result.document())
     figures = ManifestMetrics(verdict=result.short_answer, state=str(result.verdict.state))
-    write_manifest(folder, manifest(id, kind="experiment", scenario="write-stress-10u-ab", metrics=figures))
+    write_manifest(folder, manifest(id, kind=RunKind.EXPERIMENT, scenario="write-stress-10u-ab", metrics=figures))
     return folder

@@ -85,8 +85,8 @@ class FakeSession:
     def retry(self) -> None:
         self.calls.append(("retry",))
 
-    def start_demo(self) -> None:
-        self.calls.append(("start_demo",))
+    def start_local_cluster(self) -> None:
+        self.calls.append(("start_local_cluster",))
 
     def preview_fault(self, kind: FaultKind, node: str, *peer: str) -> FaultPlan:
         if self.refusal:

@@ -31,15 +31,15 @@ def plan_of(line, config_file=None, **environ):
 def simulated_runner(line, cluster, report=lambda progress: None):
     """A hunt whose trials all use this `SimulatedCluster`, emptied before each."""
 
-    def make_session(settings, emit, make_demo):
+    def make_session(settings, emit, make_local_cluster):
         options = {"clock": simulated_now, "engine": SimulatedEngine(), "connection_class": SimulatedConnection}
-        return Session(settings, emit, make_demo, **options)
+        return Session(settings, emit, make_local_cluster, **options)
 
-    def make_demo(settings):
+    def make_local_cluster(settings):
         cluster.begin_anew(settings)
         return cluster
 
-    return HuntRunner(plan_of(f"--demo {line}"), make_demo, report, make_session, simulated_now)
+    return HuntRunner(plan_of(f"--demo {line}"), make_local_cluster, report, make_session, simulated_now)
 
 
 def found_and_shrunk():

@@ -17,6 +17,7 @@ from confman_tui.results.manifest import (
     scenario_run_metrics,
 )
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.storage.files.summary import save_result
@@ -33,7 +34,7 @@ def manifest(number: int = 0, **changes: Any) -> Manifest:
     scenario, tier = changes.get("scenario", "write-10u"), changes.get("tier", "small")
     base = Manifest(
         id=id_for(at, scenario, tier),
-        kind="scenario",
+        kind=RunKind.SCENARIO,
         started=at,
         scenario="write-10u",
         of_scenario="write-10u",
@@ -67,11 +68,18 @@ def kept(output_dir: Path, number: int = 0, result: ScenarioResult | None = None
 def kept_search(output_dir: Path) -> tuple[RunFolder, list[RunFolder]]:
     """A capacity search and its trials as 0.3.0 saved them: 100/s passed, and 200/s "failed"."""
     passed = ManifestMetrics(state="passed", exit_code=0)
-    search = kept(output_dir, kind="series", scenario="write-10u-capacity", objective="p99 < 50 ms", metrics=passed)
+    search = kept(
+        output_dir, kind=RunKind.SERIES, scenario="write-10u-capacity", objective="p99 < 50 ms", metrics=passed
+    )
     trials = []
     for number in (1, 2):
         thresholds = (check_value(parse("write.p(99)<50ms"), number * 40_000.0),)
         result = result_samples.result(rate=100.0 * number, elections=(), thresholds=thresholds)
-        fields = {"kind": "step", "parent": search.id, "rate": result.rate, "metrics": scenario_run_metrics(result)}
+        fields = {
+            "kind": RunKind.STEP,
+            "parent": search.id,
+            "rate": result.rate,
+            "metrics": scenario_run_metrics(result),
+        }
         trials.append(kept(output_dir, number, result, **fields))
     return search, trials

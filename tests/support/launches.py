@@ -10,7 +10,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.settings import resolve
 from tests.support.needed_programs import missing
 from tests.support.plugins import EXAMPLE
@@ -91,7 +91,7 @@ def check_manual_file_survives_a_kill(folder: Path, name: str, program: str) -> 
     if shutil.which(program) is None:
         missing(f"no {program} on the PATH")
     write_manual_files(folder)
-    with make_demo(resolve("status", {"launch": str(folder / name)}, {}).settings) as cluster:
+    with make_local_cluster(resolve("status", {"launch": str(folder / name)}, {}).settings) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
         cluster.kill(cluster.urls[0])
         cluster.restart(cluster.urls[0])

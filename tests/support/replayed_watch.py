@@ -71,7 +71,7 @@ def watch_of(polls: list[Poll], until: float | None = None, membership=None, pow
         monitor = Monitor(options, watch._on_event, lambda view: None, lambda: watch.now)
         if power_cut_at is not None:
             monitor.view_machine.is_powered_off = lambda: watch.now >= EPOCH + power_cut_at
-        injector = FaultInjector(FaultLog(monitor.view), None, FaultInjectionMethods(demo=True))
+        injector = FaultInjector(FaultLog(monitor.view), None, FaultInjectionMethods(is_local_cluster=True))
         IncidentTracker(monitor, injector, watch._on_event, lambda: watch.now)
         for number, poll in enumerate(sorted(polls, key=lambda poll: poll.answered)):
             watch.now = EPOCH + poll.answered

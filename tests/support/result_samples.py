@@ -15,7 +15,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.outcome import NodeOutcome, OpeningSeconds, RunOutcome
 from confman_tui.measurement.sample import SecondSample
-from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
+from confman_tui.results.model import DrillResult, NodeMetrics, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics import repeats
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.running.drill_rules import DrillPlan, drill_findings
@@ -262,10 +262,10 @@ def as_repeats(*runs: ScenarioResult) -> ScenarioResult:
     return repeats.repeated([part for run in runs for part in run.parts or [run]])
 
 
-def drill_of(rounds, verification=None, plan=None, *, load=None, stopped=False, **found) -> DrillEnded:
+def drill_of(rounds, verification=None, plan=None, *, load=None, stopped=False, **found) -> DrillResult:
     """A drill with the findings that these rounds and this load give it."""
     load = load or result("drill", verification=verification, elections=(), outcome=run(100).outcome)
-    drill = DrillEnded(tuple(rounds), load=load, stopped=stopped)
+    drill = DrillResult(tuple(rounds), load=load, stopped=stopped)
     return replace(drill, own_findings=drill_findings(drill, plan or DrillPlan(len(rounds), FaultKind.KILL), **found))
 
 

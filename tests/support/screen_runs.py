@@ -20,7 +20,8 @@ from confman_tui.results.manifest import (
     MonitoringInfo,
     scenario_run_metrics,
 )
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
@@ -41,7 +42,7 @@ START = screen_story.START
 def manifest(name: str = "write-10u", started: float = START, **changes: Any) -> Manifest:
     """A complete run of the demo cluster."""
     fields: dict[str, Any] = {
-        "kind": "scenario",
+        "kind": RunKind.SCENARIO,
         "started": started,
         "scenario": name,
         "of_scenario": name,
@@ -112,10 +113,10 @@ def keep(
     return folder.manifest
 
 
-def keep_drill(output_dir: Path, ended: DrillEnded, started: float = START) -> Manifest:
+def keep_drill(output_dir: Path, ended: DrillResult, started: float = START) -> Manifest:
     """Keep a drill."""
     figures = ManifestMetrics(elections=len(ended.rounds), lost=0, verdict=ended.verdict)
-    folder = RunFolder(output_dir, manifest("drill", started, kind="drill", metrics=figures))
+    folder = RunFolder(output_dir, manifest("drill", started, kind=RunKind.DRILL, metrics=figures))
     save_drill(ended, folder.path, "small", result_samples.CLUSTER)
     return folder.manifest
 
@@ -123,7 +124,7 @@ def keep_drill(output_dir: Path, ended: DrillEnded, started: float = START) -> M
 def keep_series(output_dir: Path, series: RunSeries, started: float = START) -> Manifest:
     """Keep a series or sweep."""
     kind = "sweep" if series.kind == "entries" else "series"
-    folder = RunFolder(output_dir, manifest("read-10u_users", started, kind=kind, users=None))
+    folder = RunFolder(output_dir, manifest("read-10u_users", started, kind=RunKind(kind), users=None))
     save_series(series, result_samples.settings_for(folder.path), result_samples.CLUSTER)
     return folder.manifest
 
@@ -136,7 +137,13 @@ def keep_watch(output_dir: Path) -> Manifest:
         HealthMonitor(HealthTracker(LIMITS), found.append).refresh(view_of(states, at))
         events += [(at, event) for event in found]
     return keep(
-        output_dir, None, events, name="watch", kind="watch", ended=START + 30, metrics=ManifestMetrics(state="passed")
+        output_dir,
+        None,
+        events,
+        name="watch",
+        kind=RunKind.WATCH,
+        ended=START + 30,
+        metrics=ManifestMetrics(state="passed"),
     )
 
 

@@ -21,7 +21,8 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
-    DrillEnded,
+    CpuUseSampled,
+    DrillResult,
     DrillRound,
     DrillRoundEnded,
     ElectionMeasured,
@@ -29,7 +30,6 @@ from confman_tui.session.events import (
     FactObserved,
     FaultCaused,
     GeneratorLimitReached,
-    GeneratorWatched,
     Phase,
     PhaseChanged,
     RateChanged,
@@ -66,7 +66,7 @@ def view(
     for index, node in enumerate(nodes):
         state = NodeState.LEADER if index == leader else NodeState.FOLLOWER
         state = (states or {}).get(index, state)
-        away = state in (NodeState.REFUSED, NodeState.SILENT, NodeState.NOT_CONFMAN, NodeState.WRONG)
+        away = state in (NodeState.REFUSED, NodeState.SILENT, NodeState.UNKNOWN_SYSTEM, NodeState.WRONG)
         shown.append(
             NodeView(
                 node, state, since, term - (1 if away else 0), not away and state is not NodeState.NOT_READY,
@@ -256,7 +256,7 @@ def saturated_run(base: float) -> Iterator[tuple[float, Event]]:
         watched = GeneratorSample(at, 1.0, 0.74, 1.2, 0.001, 0.002, 0.0, cpu)
         busy = replace(sample(at - 1, 9000), engine_cpu=0.97 if second > 2 else 0.88)
         bound = GeneratorBound(second - 2, reason, advice) if second >= 5 else None
-        yield at, GeneratorWatched(watched)
+        yield at, CpuUseSampled(watched)
         yield at, ClusterChanged(view(at), 0.0005, news=False)
         if bound is not None and second == 5:
             yield at, GeneratorLimitReached("read-10u", at, bound)
@@ -280,7 +280,7 @@ def drill(at: float, rounds: int) -> list[Event]:
     done.append(DrillRound(rounds + 1, rounds + 1, None, False, "too few writes", None))
     verification = Verification(acknowledged=4100, checked=4100, unknown=12, recovered=4)
     verdict = f"{rounds} rounds: max write downtime 1.62 s, 0 lost"
-    return [*(DrillRoundEnded(ended) for ended in done), DrillEnded(tuple(done), verification, verdict)]
+    return [*(DrillRoundEnded(ended) for ended in done), DrillResult(tuple(done), verification, verdict)]
 
 
 def election(fault: Fault, base: float) -> Election:

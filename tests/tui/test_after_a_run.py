@@ -16,7 +16,7 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
-    DrillEnded,
+    DrillResult,
     FactObserved,
     FaultCaused,
     LateWritesFound,
@@ -195,7 +195,7 @@ def test_a_held_view_keeps_the_run_while_another_begins():
 async def test_a_drills_verdict_is_its_own(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(screen_story.election_run(START))
-        over = DrillEnded((), Verification(acknowledged=10, checked=10), "5 of 5 rounds checked")
+        over = DrillResult((), Verification(acknowledged=10, checked=10), "5 of 5 rounds checked")
         await board.emit(
             ScenarioStarted("drill", START + 46, 10, None, 100, 1024),
             ended("drill"),
@@ -254,7 +254,7 @@ def test_leaving_prints_the_summary_table(farewell):
 @pytest.mark.parametrize("has_run", [True, False])
 def test_a_warning_while_quitting_is_printed_once(tmp_path, capsys, has_run):
     app = make_app(tmp_path, FakeSession(), TestClock())
-    session = Session(from_fields({}), app.shutdown_problems.append, make_demo=None)
+    session = Session(from_fields({}), app.shutdown_problems.append, make_local_cluster=None)
     if has_run:
         session.tree.add_part(ended().result)
     session.report_finding(Finding.of_reason(0, Reason.ERROR, "5 keys stay"))

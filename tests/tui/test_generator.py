@@ -8,8 +8,8 @@ import pytest
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.session.events import (
+    CpuUseSampled,
     GeneratorLimitReached,
-    GeneratorWatched,
     Phase,
     PhaseChanged,
     SampleRecorded,
@@ -55,7 +55,7 @@ def second(now, *, limit=None, **changes):
 async def saturated(board):
     """The generator has been the limit for 5 s."""
     now = board.clock.now
-    events = [*started(now), GeneratorWatched(watched(now)), second(now, engine_cpu=0.97)]
+    events = [*started(now), CpuUseSampled(watched(now)), second(now, engine_cpu=0.97)]
     await board.emit(*events)
     assert "▲" not in board.text(), "one second is not the limit yet"
     board.clock.now += 4
@@ -94,12 +94,12 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
         await board.emit(second(now, engine_cpu=0.2, worker_cpu={"w1": 0.99, "w2": 0.1}))
         assert "● load generator at its limit  cpu 99 %" in board.lines()[0]
         await board.emit(
-            GeneratorWatched(watched(now, engine_wait=0.5, usable_cpu=OTHERS_FILL)), second(now, engine_cpu=0.45)
+            CpuUseSampled(watched(now, engine_wait=0.5, usable_cpu=OTHERS_FILL)), second(now, engine_cpu=0.45)
         )
         assert "● this machine is busy  no free core" in board.lines()[0]
-        await board.emit(GeneratorWatched(watched(now, usable_cpu=NODES_FILL)), second(now))
+        await board.emit(CpuUseSampled(watched(now, usable_cpu=NODES_FILL)), second(now))
         assert "● the nodes fill this machine" in board.lines()[0]
-        await board.emit(GeneratorWatched(watched(now)), second(now))
+        await board.emit(CpuUseSampled(watched(now)), second(now))
         assert "generator ● ok" in board.lines()[0]
 
 
@@ -167,10 +167,10 @@ async def test_a_wide_header_shows_the_requests_in_flight(tmp_path):
 @pytest.mark.parametrize("size", [(80, 30), (120, 40), (200, 50)])
 async def test_cards_show_the_nodes_cpu(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
-        await board.emit(GeneratorWatched(watched(board.clock.now)))
+        await board.emit(CpuUseSampled(watched(board.clock.now)))
         for share in ("cpu 12 %", "cpu 24 %", "cpu 36 %"):
             assert share in board.text()
-        await board.emit(GeneratorWatched(watched(board.clock.now, node_cpu={})))
+        await board.emit(CpuUseSampled(watched(board.clock.now, node_cpu={})))
         assert "cpu" not in board.text()
 
 

@@ -101,7 +101,7 @@ async def test_a_launch_that_failed_is_not_offered_as_the_demo_cluster(tmp_path)
         assert "try again" in screen.text()
         assert "demo cluster" not in screen.text()
         await screen.press("d")
-        assert screen.asked("start_demo") == []
+        assert screen.asked("start_local_cluster") == []
 
 
 async def test_the_logs_need_a_source_and_are_text_that_can_be_filtered(tmp_path):

@@ -17,11 +17,11 @@ from confman_tui.session.events import (
     NoticeGiven,
     Phase,
     PhaseChanged,
+    PollingModeChanged,
     ProgressMade,
     ScenarioEnded,
     ScenarioStarted,
     VerificationEnded,
-    WatchModeChanged,
     WritesAcknowledged,
 )
 from confman_tui.tui.charts.palette import STATE_GLYPHS
@@ -64,7 +64,7 @@ async def test_the_offline_screen_lists_the_tried_addresses_and_the_next_steps(t
         await board.press("1")
         assert board.toasts() == ["There is no cluster; r tries again, d starts the demo cluster."]
         await board.press("r", "d")
-        assert board.session.calls[-2:] == [("retry",), ("start_demo",)]
+        assert board.session.calls[-2:] == [("retry",), ("start_local_cluster",)]
         await board.pilot.resize_terminal(60, 20)
         await board.pilot.pause()
         board.app.draw()
@@ -132,9 +132,9 @@ async def test_waits_show_their_progress_and_the_way_out(tmp_path):
 async def test_the_header_shows_the_usual_polling_interval_only_if_verbose(tmp_path, verbose):
     async with open_screen(tmp_path, size=(160, 40), verbose=verbose) as board:
         now = board.clock.now
-        await board.emit(WatchModeChanged(False, now, "", MonitoringIntervals()))
+        await board.emit(PollingModeChanged(False, now, "", MonitoringIntervals()))
         assert ("polling every 250 ms" in board.text()) is verbose
-        await board.emit(WatchModeChanged(True, now, "a request failed: refused", MonitoringIntervals()))
+        await board.emit(PollingModeChanged(True, now, "a request failed: refused", MonitoringIntervals()))
         assert "polling every 50 ms" in board.text()
 
 
@@ -195,12 +195,12 @@ async def test_d_starts_the_demo_cluster_as_soon_as_every_node_refuses(tmp_path)
         states = {0: NodeState.REFUSED, 1: NodeState.REFUSED, 2: NodeState.SILENT}
         await board.emit(ClusterChanged(screen_story.view(now, leader=None, states=states), 0.0))
         await board.press("d")
-        assert board.asked("start_demo") == [], "one of them may come to itself"
+        assert board.asked("start_local_cluster") == [], "one of them may come to itself"
         refused = dict.fromkeys(range(3), NodeState.REFUSED)
         await board.emit(ClusterChanged(screen_story.view(now, leader=None, states=refused), 0.0))
         assert "d  start the demo cluster" in board.text()
         await board.press("d")
-        assert board.asked("start_demo") == [("start_demo",)]
+        assert board.asked("start_local_cluster") == [("start_local_cluster",)]
 
 
 async def test_never_leader_for_a_node_that_does_not_serve(tmp_path):
@@ -233,7 +233,7 @@ async def test_hostile_strings_are_text_everywhere(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now
         for string in HOSTILE:
-            view = screen_story.view(now, leader=None, states={0: NodeState.NOT_CONFMAN}, detail=string)
+            view = screen_story.view(now, leader=None, states={0: NodeState.UNKNOWN_SYSTEM}, detail=string)
             node = replace(view.nodes[1], names_leader=f"http://{string}", state=NodeState.FOLLOWER_OF_DEAD)
             await board.emit(
                 ClusterChanged(replace(view, nodes=(view.nodes[0], node, view.nodes[2])), 0.0),

@@ -32,7 +32,7 @@ def own_thread_waits_s() -> dict[int, float | None]:
     return {thread: run_queue_wait_s(thread) for thread in threads}
 
 
-class StarvationWatch:
+class StarvationMeter:
     """Tells a process that waited for a core from one that was stopped or blocked, which does not wait for one."""
 
     def __init__(self, read_waits_s: Callable[[], Mapping[int, float | None]] = own_thread_waits_s) -> None:

@@ -117,8 +117,8 @@ def _old_leader_text(election: Election, name_of: NodeNames) -> str:
     step_down = next((event for event in own if event.kind is ElectionEventKind.STEP_DOWN), None)
     if step_down is None:
         is_cut_off = election.fault is not None and election.fault.kind.affects_links
-        is_watched = election.old_leader in election.context.nodes and not election.context.events_left_out
-        return f"{name} was not seen to step down." if is_cut_off and is_watched and len(own) == 1 else ""
+        is_observed = election.old_leader in election.context.nodes and not election.context.events_left_out
+        return f"{name} was not seen to step down." if is_cut_off and is_observed and len(own) == 1 else ""
     overlap_s = round(step_down.at_s, 2) - elected_s
     if step_down.uncertainty_s > MAX_UNCERTAINTY_S:
         return ""

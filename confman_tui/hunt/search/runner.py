@@ -21,9 +21,9 @@ from confman_tui.hunt.seen import with_best_setup
 from confman_tui.hunt.violations import violations_in
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import ScenarioResult
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.fresh_cluster.fresh_run import FreshRun, MakeSession, StoppableRunner
-from confman_tui.session.fresh_cluster.pause_watch import PauseWatch
+from confman_tui.session.fresh_cluster.pause_detector import PauseDetector
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.settings.repeat_command import repeat_command
@@ -52,7 +52,7 @@ class HuntRunner(StoppableRunner[HuntResult]):
     def __init__(
         self,
         plan: HuntPlan,
-        make_demo: MakeDemo,
+        make_local_cluster: MakeLocalCluster,
         report: Callable[[HuntProgress], None],
         make_session: MakeSession = Session,
         clock: Clock = now,
@@ -60,7 +60,7 @@ class HuntRunner(StoppableRunner[HuntResult]):
         super().__init__()
         self.result = HuntResult(plan.hunt)
         self._plan = plan
-        self._make_demo = make_demo
+        self._make_local_cluster = make_local_cluster
         self._report = report
         self._make_session = make_session
         self._clock = clock
@@ -165,18 +165,18 @@ class HuntRunner(StoppableRunner[HuntResult]):
         )
         settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
         logs = folder.path / f"trial-{trial.number}"
-        fresh = FreshRun(settings, self.event_sink, self._make_demo, logs, self._make_session)
+        fresh = FreshRun(settings, self.event_sink, self._make_local_cluster, logs, self._make_session)
         fresh.session.saver.add_run_fields(parent=folder.id, sample=f"{trial.number} {pattern or 'shrinking'}")
         fresh.session.saver.node_data.keep_only_if(lambda run: keeps_data or self._shows_new_kind(run, fresh))
         self._session = fresh.session
         self._report(HuntProgress(self.result, trial))
         try:
-            with PauseWatch() as watch:
+            with PauseDetector() as pauses:
                 await fresh.take()
         finally:
             self._session = None
         self._count_error(fresh)
-        ended = concluded_trial(trial, fresh, watch.pause_on(fresh.machine))
+        ended = concluded_trial(trial, fresh, pauses.pause_on(fresh.machine))
         if ended.has_crashed_at_start:
             setup = without_any_fault(setup)
             settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))

@@ -10,7 +10,7 @@ from confman_tui.hunt.result import HuntResult
 from confman_tui.hunt.search.plan import HuntPlan, workload_text
 from confman_tui.hunt.words import NO_VIOLATION
 from confman_tui.results.manifest import verdict_fields
-from confman_tui.results.related_runs import HUNT
+from confman_tui.results.run_kind import RunKind
 from confman_tui.session.fresh_cluster.parent_folder import ParentFolder
 from confman_tui.storage.files.formats import write_json
 from confman_tui.storage.files.output_folder import replacing
@@ -20,7 +20,7 @@ class HuntFolder(ParentFolder):
     """The folder of a running hunt. Its methods raise ResultsError."""
 
     def __init__(self, plan: HuntPlan, started: float) -> None:
-        super().__init__(plan.settings, HUNT, HUNT, started)
+        super().__init__(plan.settings, RunKind.HUNT, RunKind.HUNT.value, started)
         self._value_bytes = plan.value_bytes
         self._workload_files: dict[str, Path] = {}
 

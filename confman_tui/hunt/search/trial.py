@@ -26,7 +26,7 @@ from confman_tui.results.pauses import pause_text
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.fresh_cluster.fresh_run import FreshRun
-from confman_tui.session.fresh_cluster.pause_watch import Pause
+from confman_tui.session.fresh_cluster.pause_detector import Pause
 from confman_tui.session.saving.node_data import CHECK as NODE_DATA
 from confman_tui.settings.faults.kinds import format_fault
 from confman_tui.settings.faults.patterns import RANDOM

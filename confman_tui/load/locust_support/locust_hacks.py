@@ -116,12 +116,12 @@ def replace_request(session: Any, request: Callable[..., Any]) -> None:
 # -- statistics
 
 
-def watch_stats_resets(stats: RequestStats, on_reset: Callable[[], None], on_clear: Callable[[], None]) -> None:
+def listen_for_stats_resets(stats: RequestStats, on_reset: Callable[[], None], on_clear: Callable[[], None]) -> None:
     """Call ``on_reset`` before ``stats`` or one of their entries are reset, and ``on_clear`` before ``clear_all``.
     Locust also resets each new entry, and a worker's entries with each report: these don't count. Unnecessary once
     Locust fires ``reset_stats`` for every reset, and not only for the web UI's."""
     entry_class: Any = StatsEntry
-    watched_stats: Any = stats
+    patched_stats: Any = stats
     reset_entry = entry_class.reset
     clear_all = stats.clear_all
 
@@ -141,7 +141,7 @@ def watch_stats_resets(stats: RequestStats, on_reset: Callable[[], None], on_cle
 
     entry_class.reset = tell_and_reset
     entry_class.get_stripped_report = report_and_reset
-    watched_stats.clear_all = tell_and_clear
+    patched_stats.clear_all = tell_and_clear
 
 
 def write_history_rows(writer: Any, at: float, csv_writer: Any = None) -> None:

@@ -27,7 +27,7 @@ def hold_periodic_events(events: Any, initialized: Event) -> None:
         locust_hacks.before_firing(getattr(events, name), wait_for_init)
 
 
-class ResetWatcher:
+class ResetListener:
     """Notices when the locustfile resets statistics that have requests, or may have: our results keep those.
 
     Locust itself clears them whenever a runner starts, and fires ``test_start`` right afterwards. So a ``clear_all``
@@ -37,7 +37,7 @@ class ResetWatcher:
         self._environment = environment
         self._on_reset = on_reset
         self._is_cleared_outside_run = False
-        locust_hacks.watch_stats_resets(environment.stats, self._note_reset, self._note_clear)
+        locust_hacks.listen_for_stats_resets(environment.stats, self._note_reset, self._note_clear)
         environment.events.test_start.add_listener(self._on_test_start)
 
     def finish(self) -> None:

@@ -66,7 +66,7 @@ class LocustOptions:
         self._plan = plan
         self._role_values = {role: True, "expect_workers": plan.workers} if role else {}
 
-    def watch(self, parser: Any, argv: LocustArgv | None = None) -> None:
+    def track(self, parser: Any, argv: LocustArgv | None = None) -> None:
         """Make Locust's ``parser`` return options with this program's values. Parsing then raises UsageError."""
 
         def refuse(message: str) -> None:

@@ -25,7 +25,7 @@ from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.metrics.standstills import StandstillWatch
+from confman_tui.load.metrics.standstills import StandstillDetector
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_own_text
 
 
@@ -54,7 +54,7 @@ class Reporter:
         self.drop_unreported()
         self._meter.begin(started, warmup_s)
         self._cpu = WorkerCpu(self._name)
-        self._standstills = StandstillWatch(started)
+        self._standstills = StandstillDetector(started)
 
     def load_end(self) -> LoadEnd:
         return self._meter.load_end(self._started)

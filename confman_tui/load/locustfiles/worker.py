@@ -61,7 +61,7 @@ class LocustfileWorker:
     _environment: Any
     _placement: UserPlacement
     _reporter: Reporter
-    _resets: listeners.ResetWatcher
+    _resets: listeners.ResetListener
 
     def __init__(self, connection: Any) -> None:
         self._connection = connection
@@ -138,8 +138,8 @@ class LocustfileWorker:
         return True
 
     def _on_parser(self, parser: Any, **_: Any) -> None:
-        """Watch the options, and listen after the locustfile's listeners, which have all been added by now."""
-        self._options.watch(parser, self._argv)
+        """Track the options, and listen after the locustfile's listeners, which have all been added by now."""
+        self._options.track(parser, self._argv)
         for event, listener in self._last_listeners:  # a file may make a parser of its own while it is imported
             event.remove_listener(listener)
         self._last_listeners = [(locust.events.init, self._after_init), (locust.events.quitting, self._on_quitting)]
@@ -162,7 +162,7 @@ class LocustfileWorker:
         environment.events.request.add_listener(meter.on_request)
         environment.events.test_stopping.add_listener(meter.end_window)
         environment.events.spawning_complete.add_listener(self._on_spawning_complete)
-        self._resets = listeners.ResetWatcher(environment, self._on_stats_reset)
+        self._resets = listeners.ResetListener(environment, self._on_stats_reset)
         if self._to_master is not None:
             self._to_master.init_began.set()
 

@@ -10,7 +10,7 @@ from confman_tui.core.periods import Period
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 
 
-class StandstillWatch:
+class StandstillDetector:
     """Finds the gaps between the ticks of a timer. A sleep has no length, since the clock stands still with it."""
 
     def __init__(self, began: float, slept_s: Callable[[], float] = suspended_s) -> None:

@@ -26,7 +26,7 @@ from confman_tui.presentation.building.run_pages import names_of
 from confman_tui.presentation.page import TestCase
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.findings import findings_of
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.tree import runs_in
@@ -67,7 +67,7 @@ def scenario_cases(result: ScenarioResult, group: str) -> list[TestCase]:
     return [*thresholds, *_correctness_cases(group, result, verdict)]
 
 
-def drill_cases(drill: DrillEnded) -> list[TestCase]:
+def drill_cases(drill: DrillResult) -> list[TestCase]:
     verdict = verdict_of(drill)
     load = drill.load
     thresholds = drill.measured.thresholds or (load.thresholds if load is not None else ())
@@ -113,14 +113,14 @@ def watch_cases(verdict: Verdict, health: HealthRecord, summary: str) -> list[Te
     return [case, TestCase("watch", "no alarm blocked writes", "failure", "; ".join(alarms), "alarm")]
 
 
-def _correctness_cases(group: str, result: ScenarioResult | DrillEnded, verdict: Verdict) -> Iterator[TestCase]:
+def _correctness_cases(group: str, result: ScenarioResult | DrillResult, verdict: Verdict) -> Iterator[TestCase]:
     """Yield a case for each check, and for each other reason why the result did not pass. A case fails only for a
     failure of the verdict, and each failure has a case, here or among the thresholds and the drill's limits."""
     names = names_of(runs_in(result))
     checks = {finding.check: finding for finding in findings_of(result)}
     failed = {reason.finding.check: reason.finding for reason in reversed(verdict.failures) if reason.finding.check}
     shown = {check: shown_finding(finding, [result], names) for check, finding in (checks | failed).items()}
-    verification = result.measured.verification if isinstance(result, DrillEnded) else result.verification
+    verification = result.measured.verification if isinstance(result, DrillResult) else result.verification
     only_reads = isinstance(result, ScenarioResult) and verification is None and not result.outcome.writes_ok
     if DURABILITY in failed or not (only_reads and result.thresholds):
         yield _durability_case(group, verification, shown.get(DURABILITY), has_failed=DURABILITY in failed)
@@ -129,7 +129,7 @@ def _correctness_cases(group: str, result: ScenarioResult | DrillEnded, verdict:
             yield failed_case(group, check, finding, finding.summary)
         elif check != DURABILITY:
             yield TestCase(group, check, message=": ".join(filter(None, (finding.status, finding.summary))))
-    covered = (EXIT_THRESHOLD, EXIT_UNAVAILABLE) if isinstance(result, DrillEnded) else (EXIT_THRESHOLD,)
+    covered = (EXIT_THRESHOLD, EXIT_UNAVAILABLE) if isinstance(result, DrillResult) else (EXIT_THRESHOLD,)
     others = (reason for reason in verdict.failures if not reason.finding.check and reason.code not in covered)
     yield from cases_of_failures(group, others, names)
 

@@ -15,7 +15,7 @@ from confman_tui.presentation.building.run_pages import drill_page, names_of, sc
 from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, TestCase
 from confman_tui.results.command import CommandResult, Part
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.verdict import reasons_of
 
 _COMMAND = "command"
@@ -30,7 +30,7 @@ def command_pages(command: CommandResult) -> list[ResultPage]:
             pages.append(scenarios_page([result for result in group if isinstance(result, ScenarioResult)]))
             continue
         for result in group:
-            if isinstance(result, DrillEnded):
+            if isinstance(result, DrillResult):
                 pages.append(drill_page(result))
             elif isinstance(result, RunSeries):
                 is_named = result.capacity is not None or len(results) == 1

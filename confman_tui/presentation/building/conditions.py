@@ -11,6 +11,7 @@ from confman_tui.core.text.numbers import plural_s
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.monitoring_text import monitoring_requests_text, polling_text
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.runs.run_data import RunData
 
 _LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}
@@ -120,7 +121,7 @@ def caveats_of(data: RunData) -> list[str]:
     is_demo = settings.get("demo") is True and not settings.get("launch")
     if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
         found.append("the demo cluster shows how elections behave, not how fast Confman is")
-    if nodes and data.kind != "watch" and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
+    if nodes and data.kind is not RunKind.WATCH and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
         found.append("nodes and load shared one machine: they competed for CPU")
     if result is not None and len(result.repeats) < 2:
         found.append("a single run does not show run-to-run variance: use --repeat 5")

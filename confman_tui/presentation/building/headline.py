@@ -21,7 +21,7 @@ from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.series_text import series_headline_metrics
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
@@ -54,7 +54,7 @@ def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> B
 
 
 def headline_of(result: AnyResult) -> Headline:
-    if isinstance(result, DrillEnded):
+    if isinstance(result, DrillResult):
         return _drill_headline(result)
     return series_headline(result) if isinstance(result, RunSeries) else scenarios_headline([result])
 
@@ -126,7 +126,7 @@ def _texts_of(phrases: Iterable[Phrase]) -> list[str]:
     return [phrase.text for phrase in phrases]
 
 
-def _drill_headline(drill: DrillEnded) -> Headline:
+def _drill_headline(drill: DrillResult) -> Headline:
     verdict = verdict_of(drill)
     progress = drill_headline_metrics(drill.rounds)[0]
     tiles = drill_tiles(drill)
@@ -166,14 +166,14 @@ def was_stopped(result: AnyResult) -> bool:
     """Return whether the result is a drill, a series or a capacity search that was stopped before its end."""
     if isinstance(result, RunSeries):
         return result.stopped_early and (result.capacity is None or bool(result.capacity.cut_short))
-    return isinstance(result, DrillEnded) and result.stopped
+    return isinstance(result, DrillResult) and result.stopped
 
 
-def _led_by_stop(head: Headline, result: DrillEnded | RunSeries) -> Headline:
+def _led_by_stop(head: Headline, result: DrillResult | RunSeries) -> Headline:
     """Say first that the result was stopped. The badge names only the worst reason, which may be another."""
     if not was_stopped(result):
         return head
-    if isinstance(result, DrillEnded):
+    if isinstance(result, DrillResult):
         text = "stopped"
     elif result.capacity is None:
         text = f"stopped after {len(result.points)} of {counted(len(result.wanted), 'step')}"

@@ -36,7 +36,7 @@ from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text, think_time_text
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
@@ -104,7 +104,7 @@ def _spread_section(result: ScenarioResult) -> Section:
     return replace(Section.main(table, without_mad), without_diagnostics=without_mad)
 
 
-def drill_page(drill: DrillEnded) -> ResultPage:
+def drill_page(drill: DrillResult) -> ResultPage:
     load = drill.load
     loads = runs_in(drill)
     measured = drill.measured
@@ -146,7 +146,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     )
 
 
-def _elections_outside_rounds(load: ScenarioResult, drill: DrillEnded, names: NodeNames) -> Section:
+def _elections_outside_rounds(load: ScenarioResult, drill: DrillResult, names: NodeNames) -> Section:
     of_rounds = {round_.election.origin for round_ in drill.rounds if round_.election is not None}
     section = elections_section([election for election in load.elections if election.origin not in of_rounds], names)
     return replace(section, table=replace(section.table, title="Other elections")) if section.table else section
@@ -232,7 +232,7 @@ class _RepeatFields(TypedDict):
     repeat_notes: tuple[str, ...]
 
 
-def _repeat_fields(results: Iterable[ScenarioResult | DrillEnded | RunSeries]) -> _RepeatFields:
+def _repeat_fields(results: Iterable[ScenarioResult | DrillResult | RunSeries]) -> _RepeatFields:
     """Return the command of each result that has failed by more than an interruption, and what must be added."""
     failed: list[ScenarioResult] = []
     for result in results:

@@ -33,6 +33,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import SUITE
 from confman_tui.results.timeline.incident_text import Incident, IncidentKind, fault_text
 from confman_tui.results.timeline.incidents import (
@@ -93,7 +94,7 @@ def saved_page(data: RunData) -> ResultPage:
     incidents = incidents_of(result, NodeNames(result.node_names)) if result else _recorded_incidents(data, outages)
     charts = time_chart_data(data.timeline, events, outages, incidents)
     page, cases = _page_and_test_cases(data)
-    sections = [*page.sections, *(() if data.kind == "watch" else _health_sections(events.watched))]
+    sections = [*page.sections, *(() if data.kind is RunKind.WATCH else _health_sections(events.watched))]
     if data.final_result is None:
         origin = charts.origin if charts is not None else data.started or 0.0
         timed = [(f"{incident.at - origin:.2f} s", incident) for incident in incidents]
@@ -144,7 +145,7 @@ def _page_and_test_cases(data: RunData) -> tuple[ResultPage, list[TestCase]]:
         return scenarios_page([data.result]), ci_cases.scenario_cases(data.result, data.result.name)
     watched = data.run_timeline.watched
     verdict = data.verdict
-    if data.kind == "watch" and watched.view is not None:
+    if data.kind is RunKind.WATCH and watched.view is not None:
         page = watch_page(watched, verdict, data.ended or watched.view.at)
         return page, ci_cases.watch_cases(verdict, watched.health, page.head.subject)
     remarks = remark_fields(remarks_of(verdict.reasons, (), RemarkContext(data.run_timeline.node_names)))

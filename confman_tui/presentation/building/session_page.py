@@ -25,7 +25,7 @@ from confman_tui.presentation.building.run_pages import drill_page, names_of, sc
 from confman_tui.presentation.building.tiles import drill_tiles, impact_tiles
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, Table, Tile
 from confman_tui.results.command import CommandResult
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
@@ -96,7 +96,7 @@ def _page_of(part: AnyResult) -> ResultPage:
     match part:
         case ScenarioResult():
             return scenarios_page([part], [part.shown_name])
-        case DrillEnded():
+        case DrillResult():
             return drill_page(part)
         case RunSeries():
             return series_page(part)
@@ -114,7 +114,7 @@ def _cells_of(part: AnyResult) -> tuple[str, ...]:
     match part:
         case ScenarioResult():
             return *_speed_cells(part), *_impact_cells(impact_tiles([part]))
-        case DrillEnded():
+        case DrillResult():
             return *_speed_cells(part.load), *_impact_cells(drill_tiles(part))
         case RunSeries():
             return *_capacity_cells(part), *_impact_cells(impact_tiles(part.results))

@@ -21,7 +21,7 @@ from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, do
 from confman_tui.results.findings import findings_of
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.pacing import pace_text
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
@@ -89,7 +89,7 @@ def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
     ]
 
 
-def drill_tiles(drill: DrillEnded) -> list[Tile]:
+def drill_tiles(drill: DrillResult) -> list[Tile]:
     """Return the tiles of a drill, whose throughput and latency are those of its load."""
     loads = runs_in(drill)
     counts = drill.load_totals
@@ -142,7 +142,7 @@ def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
     return any(one.writes_ok or one.named or any(node.writes for node in one.by_node) for one in outcomes)
 
 
-def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
+def _drill_downtime_tile(drill: DrillResult, outages: Sequence[Outage]) -> Tile:
     """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
     gaps = measured_downtimes(drill.rounds)
     failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
@@ -162,7 +162,7 @@ def _total_of(gaps: Sequence[MeasuredDowntime]) -> MeasuredDowntime:
     return MeasuredDowntime(sum(gap.seconds for gap in gaps), sum(gap.margin for gap in gaps))
 
 
-def _rounds_tile(drill: DrillEnded, gaps: Sequence[MeasuredDowntime], number: Number, tone: Tone) -> Tile:
+def _rounds_tile(drill: DrillResult, gaps: Sequence[MeasuredDowntime], number: Number, tone: Tone) -> Tile:
     if drill.is_rolling_restart:
         detail = "in total"
         words = "total write downtime"

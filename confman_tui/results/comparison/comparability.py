@@ -11,6 +11,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, ScenarioResult
 from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.run_kind import RunKind
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.settings.setting import Saved
 
@@ -222,7 +223,7 @@ def _join_values(values: Sequence[str]) -> str:
 
 
 def _mean_duration(runs: Sequence[Manifest]) -> float | None:
-    timed = (run for run in runs if not run.objective and run.kind != "drill")
+    timed = (run for run in runs if not run.objective and run.kind is not RunKind.DRILL)
     return _mean([run.duration_s and run.duration_s - run.final_wait_s for run in timed])
 
 

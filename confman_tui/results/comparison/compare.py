@@ -41,7 +41,7 @@ from confman_tui.results.comparison.withheld import without_unproven_verdicts
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.related_runs import EXPERIMENT, HUNT, SERIES_KINDS
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings.setting import PROGRAM
 
@@ -176,14 +176,14 @@ def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
     if twice := [run.id for run in new if (run.id, run.manifest.copy_identity) in earlier]:
         raise UsageError(f"{min(twice)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
-        if run.manifest.kind == EXPERIMENT:
+        if run.manifest.kind is RunKind.EXPERIMENT:
             raise UsageError(f"{run.id} is an experiment, which compares its own sides: `{PROGRAM} runs show` shows it")
-        if run.manifest.kind == HUNT:
+        if run.manifest.kind is RunKind.HUNT:
             raise UsageError(f"{run.id} is a hunt, which measures no speed: `{PROGRAM} runs show` shows it")
-        if run.manifest.kind in SERIES_KINDS and not run.manifest.objective:
+        if run.manifest.kind.has_steps and not run.manifest.objective:
             raise UsageError(f"{run.id} is a {run.manifest.kind}: its steps can be compared, each with another run")
-    drills = [run for run in (*old, *new) if run.manifest.kind == "drill"]
-    others = [run for run in (*old, *new) if run.manifest.kind != "drill"]
+    drills = [run for run in (*old, *new) if run.manifest.kind is RunKind.DRILL]
+    others = [run for run in (*old, *new) if run.manifest.kind is not RunKind.DRILL]
     if drills and others:
         raise UsageError(
             f"{drills[0].id} is a drill and {others[0].id} a run of a scenario: they have no metrics in common; "

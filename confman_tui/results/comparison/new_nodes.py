@@ -11,9 +11,10 @@ from statistics import median_low
 from confman_tui.results.comparison.model import OldOrNew
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import without_copies
+from confman_tui.results.run_kind import RunKind
 
 NEW_FOR_S = 60.0
-_KINDS_WITH_LOAD = ("scenario", "step", "drill")
+_KINDS_WITH_LOAD = (RunKind.SCENARIO, RunKind.STEP, RunKind.DRILL)
 _START_TOLERANCE_S = 2.0
 """Two sessions can find start times for one process that differ by this much."""
 

@@ -21,6 +21,7 @@ from confman_tui.results.comparison.model import (
     Side,
 )
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.timeline.incident_text import generator_bound_text
@@ -93,7 +94,7 @@ def _read_roles_text(side: Side) -> str:
 
 
 def omitted_percentiles_text(side: Side, metrics: Sequence[ComparedMetric]) -> str:
-    if side.manifests[0].kind == "drill" or side.manifests[0].objective:
+    if side.manifests[0].kind is RunKind.DRILL or side.manifests[0].objective:
         return ""
     shown = {metric.name for metric in metrics}
     kinds = zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True)

@@ -28,7 +28,8 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.comparison.notes import notes_on_run
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 
@@ -43,7 +44,7 @@ class SavedRun(Protocol):
     def id(self) -> str: ...
     def result(self) -> ScenarioResult | None: ...
     def measured_seconds(self) -> Sequence[SecondsBucket]: ...
-    def drill(self) -> DrillEnded | None: ...
+    def drill(self) -> DrillResult | None: ...
     def series(self) -> RunSeries | None: ...
 
 
@@ -66,7 +67,7 @@ class PooledSamples(msgspec.Struct):
 
     @property
     def is_drill(self) -> bool:
-        return self.manifests[0].kind == "drill"
+        return self.manifests[0].kind is RunKind.DRILL
 
     @property
     def lower_bounds(self) -> set[str]:

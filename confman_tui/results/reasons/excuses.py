@@ -16,7 +16,7 @@ from confman_tui.core.errors import (
 )
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.findings import LOCUSTFILE_CHECK, findings_of
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.reasons.statements import NothingMeasured
 
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
@@ -46,7 +46,7 @@ def _is_standstill_in_a_trial(parent: object, part: object, finding: Finding) ->
 
 
 def _is_fruitless_load_of_a_drill(parent: object, part: object, finding: Finding) -> bool:
-    if not (isinstance(parent, DrillEnded) and isinstance(part, ScenarioResult)):
+    if not (isinstance(parent, DrillResult) and isinstance(part, ScenarioResult)):
         return False
     return finding.exit_code == EXIT_NO_SUCCESS and all(found.check != LOCUSTFILE_CHECK for found in part.findings)
 
@@ -59,7 +59,7 @@ def _is_stop_before_a_further_repeat(parent: object, part: object, finding: Find
 
 
 def _is_unknown_after_a_failed_restart(parent: object, part: object, finding: Finding) -> bool:
-    if not (isinstance(parent, ScenarioResult | DrillEnded) and finding.exit_code == EXIT_INCONCLUSIVE):
+    if not (isinstance(parent, ScenarioResult | DrillResult) and finding.exit_code == EXIT_INCONCLUSIVE):
         return False
     return any(found.brief == Reason.NOT_RESTARTED for found in findings_of(parent))
 

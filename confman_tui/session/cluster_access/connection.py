@@ -18,7 +18,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_UNAVAILABLE, Reason
 from confman_tui.core.event_loop import start_task
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
-from confman_tui.faults.control import DemoControl
+from confman_tui.faults.control import LocalClusterControl
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
@@ -68,16 +68,16 @@ class ClusterConnection(MonitoredCluster):
         self,
         settings: Settings,
         found: IdentifiedCluster,
-        demo: DemoControl | None,
+        local_cluster: LocalClusterControl | None,
         engine: Engine,
         emit: Sink,
         stops: Stops,
         clock: Clock,
     ) -> None:
-        super().__init__(settings, found, demo, emit, stops.activity, clock)
+        super().__init__(settings, found, local_cluster, emit, stops.activity, clock)
         self.has_compared_hashes = False
         """Whether the members' data hashes were compared before a write, and gave no reason to refuse it."""
-        folder = next(iter(demo.node_folders.values()), None) if demo is not None else None
+        folder = next(iter(local_cluster.node_folders.values()), None) if local_cluster is not None else None
         self.file_system = FileSystem() if folder is None else file_system_of(folder)
         """Where the nodes' data is; unknown unless this program runs them."""
         self._engine = engine
@@ -89,7 +89,9 @@ class ClusterConnection(MonitoredCluster):
         """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
         if self._written_keys is not None:
             self._remember_written_keys(self._written_keys)
-        timeout_ms = settings.demo_election_timeout_ms if demo is not None and settings.sets_raft_timing else None
+        timeout_ms = (
+            settings.demo_election_timeout_ms if local_cluster is not None and settings.sets_raft_timing else None
+        )
         self.incidents = IncidentTracker(
             self.monitor,
             self._fault_injector(),
@@ -97,7 +99,7 @@ class ClusterConnection(MonitoredCluster):
             clock,
             timeout_ms,
             is_watch=settings.traits.only_monitors,
-            owns_nodes=demo is not None,
+            owns_nodes=local_cluster is not None,
         )
         report = self.incidents.record_and_emit
         self.generator_monitor = GeneratorMonitor(
@@ -106,7 +108,9 @@ class ClusterConnection(MonitoredCluster):
         self.monitor.machine = self.generator_monitor.machine
         self.generator_monitor.on_node_starts = self.incidents.restarts.detector.record_processes
         on_crash = self.incidents.fault_tracker.on_crash
-        self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, report, clock, self.start_child)
+        self.node_monitor = (
+            None if local_cluster is None else NodeMonitor(local_cluster, on_crash, report, clock, self.start_child)
+        )
         """None unless this program runs the nodes."""
         own_name_of = self.monitor.view_machine.names.own_name
         self._own_nodes = OwnNodeMonitor(
@@ -118,8 +122,8 @@ class ClusterConnection(MonitoredCluster):
             self.start_child,
             lambda: self.monitor.node_names,
         )
-        if self.demo is not None:
-            self.monitor.is_relay_stopped = self.demo.is_relay_stopped
+        if self.local_cluster is not None:
+            self.monitor.is_relay_stopped = self.local_cluster.is_relay_stopped
         self.node_reader = (self.node_monitor or self._own_nodes).reader
         self.node_reader.on_errors = self.monitor.health.record_logged_errors
         self.generator_monitor.on_node_pids = self._own_nodes.record_pids
@@ -132,7 +136,7 @@ class ClusterConnection(MonitoredCluster):
             stops,
             clock,
             last_absent_at=lambda: self.incidents.restarts.detector.last_absent_at,
-            is_users_cluster=demo is None,
+            is_users_cluster=local_cluster is None,
         )
         self.leftovers = Leftovers(self.dataset, self.data_client, self.monitor, emit, stops.activity)
 
@@ -159,10 +163,10 @@ class ClusterConnection(MonitoredCluster):
         self.dataset.settings = settings
 
     def make_cpu_meter(self) -> CpuMeter:
-        demo = self.demo
+        local_cluster = self.local_cluster
         return CpuMeter(
             self.nodes,
-            demo_pids=(lambda: demo.pids) if demo is not None else None,
+            local_cluster_pids=(lambda: local_cluster.pids) if local_cluster is not None else None,
             responding=self.monitor.responding_nodes,
         )
 
@@ -176,27 +180,29 @@ class ClusterConnection(MonitoredCluster):
     def _fault_injector(self) -> FaultInjector:
         monitor = self.monitor
         clock = self._clock
-        demo = self.demo
-        means = FaultInjectionMethods.from_settings(self._settings, demo=demo is not None)
+        local_cluster = self.local_cluster
+        means = FaultInjectionMethods.from_settings(self._settings, is_local_cluster=local_cluster is not None)
         is_dashboard = self._settings.traits.offers_every_run and not self._settings.headless
-        means = replace(means, asks_user=is_dashboard and demo is None and self.has_real_ports)
+        means = replace(means, asks_user=is_dashboard and local_cluster is None and self.has_real_ports)
         limits = FaultTimeLimits(
             self._settings.wait_s,
             monitor.facts.longest_election_timeout_s,
             self._settings.election_wait_s,
             counts_from_last_fault=not means.guards_quorum,
         )
-        in_process = means.demo and not means.commands
+        in_process = means.is_local_cluster and not means.commands
         log = FaultLog(monitor.view, limits, link_faults_end_with_process=in_process, health=monitor.health.tracker)
-        monitor.account_for_faults(log, owns_nodes=demo is not None)
-        if demo is not None and not means.commands:
-            return FaultInjector(log, demo, means, clock=clock, local=demo)
+        monitor.account_for_faults(log, owns_nodes=local_cluster is not None)
+        if local_cluster is not None and not means.commands:
+            return FaultInjector(log, local_cluster, means, clock=clock, local=local_cluster)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
         external = partial(
             ExternalNodes, self.nodes, means, logs, monitor.view_machine.names.own_name, clock, log.member_name
         )
-        self._external_nodes = control = external() if demo is None else external(demo.placeholder_values)
-        return FaultInjector(log, control, means, clock=clock, local=demo)
+        self._external_nodes = control = (
+            external() if local_cluster is None else external(local_cluster.placeholder_values)
+        )
+        return FaultInjector(log, control, means, clock=clock, local=local_cluster)
 
     # -- what the monitor calls
 
@@ -232,7 +238,7 @@ class ClusterConnection(MonitoredCluster):
 
     async def _start_monitors_and_check_cluster(self) -> None:
         await super()._start_monitors_and_check_cluster()
-        if self.demo is None and self._settings.takes("logs"):
+        if self.local_cluster is None and self._settings.takes("logs"):
             self._own_nodes.start(self.monitor.view, nodes_of(self._settings))
             self.generator_monitor.search_processes()
         if self._settings.traits.only_monitors:
@@ -299,12 +305,12 @@ class ClusterConnection(MonitoredCluster):
     @property
     def is_imitation(self) -> bool:
         """Whether the nodes are this program's own imitation of Confman."""
-        return self.demo is not None and self.system is CONFMAN and self._settings.launch_spec is None
+        return self.local_cluster is not None and self.system is CONFMAN and self._settings.launch_spec is None
 
     @property
     def data_is_temporary(self) -> bool:
         """Whether this is a demo cluster whose data is deleted when it ends (no ``--demo-data``)."""
-        return self.demo is not None and self._settings.demo_data is None
+        return self.local_cluster is not None and self._settings.demo_data is None
 
     def summary(self) -> dict[str, object]:
         """Return the nodes, leader, term, system and members for a result's JSON file."""
@@ -328,7 +334,7 @@ class ClusterConnection(MonitoredCluster):
     def configuration_event(self, settings: Settings) -> ConfigurationChanged:
         """Build the event that tells the TUI or headless output about this cluster and the next runs' settings."""
         tier = self.dataset.tier
-        ours = self.demo is not None
+        ours = self.local_cluster is not None
         means = self.incidents.injector.fault_methods
         faults = self._possible_faults(means.once_confirmed)
         return ConfigurationChanged(
@@ -357,7 +363,7 @@ class ClusterConnection(MonitoredCluster):
         finding for each node that is left impaired, and for a full disk that no run has reported."""
         self.incidents.injector.resume_all()
         if self._external_nodes is not None:
-            for down in self.incidents.fault_tracker.left_down_findings() if self.demo is None else ():
+            for down in self.incidents.fault_tracker.left_down_findings() if self.local_cluster is None else ():
                 report(down)
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):

@@ -105,7 +105,7 @@ async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> Ident
 
 
 async def _detect_system(
-    settings: Settings, nodes: tuple[str, ...], tls: SSLContext, configured: System | None, *, demo: bool
+    settings: Settings, nodes: tuple[str, ...], tls: SSLContext, configured: System | None, *, is_local_cluster: bool
 ) -> tuple[DetectedSystem | None, EtcdProtocolSupport]:
     """Return (the system, or None if no node responds; the protocols served, if the system is etcd)."""
     found = None
@@ -120,7 +120,7 @@ async def _detect_system(
         served = await etcd_protocols(nodes, tls)
         if served.version is not None:
             return DetectedSystem(ETCD, served.version), served
-    if failure is not None or (found is None and not demo):
+    if failure is not None or (found is None and not is_local_cluster):
         await reject_unusable_endpoints(settings, nodes, configured)
     if failure is not None:
         raise failure
@@ -138,18 +138,20 @@ def _pick_protocol(settings: Settings, system: System, served: EtcdProtocolSuppo
     return GRPC
 
 
-async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> IdentifiedCluster:
-    """Identify the nodes of the settings, or the ``demo`` nodes (Confman by default). Raises UsageError for an invalid
-    node or setting or for mixed clusters, and ClusterError if the system is unknown."""
-    nodes = demo or nodes_of(settings)
-    if not demo:
+async def find_cluster(settings: Settings, local_nodes: tuple[str, ...] = ()) -> IdentifiedCluster:
+    """Identify the nodes of the settings, or ``local_nodes`` (Confman by default). Raises UsageError for an
+    invalid node or setting or for mixed clusters, and ClusterError if the system is unknown."""
+    nodes = local_nodes or nodes_of(settings)
+    if not local_nodes:
         await _require_resolvable(nodes, settings)
-    known = configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if demo else None
+    known = (
+        configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if local_nodes else None
+    )
     tls = context_for(nodes, TlsOptions.of(settings))
-    found, served = await _detect_system(settings, nodes, tls, known, demo=bool(demo))
+    found, served = await _detect_system(settings, nodes, tls, known, is_local_cluster=bool(local_nodes))
     system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
     system = configured_system(SYSTEMS.reference_to(system), settings)
-    _reject_unsupported_settings(settings, system, demo=bool(demo))
+    _reject_unsupported_settings(settings, system, is_local_cluster=bool(local_nodes))
     account = Account.of(settings.user, settings.password)
     cluster = IdentifiedCluster(
         nodes,
@@ -157,7 +159,7 @@ async def find_cluster(settings: Settings, demo: tuple[str, ...] = ()) -> Identi
             SYSTEMS.reference_to(system), account, settings.consistency or "", _pick_protocol(settings, system, served)
         ),
         found.version if found is not None else "",
-        assumed=found is None and known in (None, ETCD) and not demo,
+        assumed=found is None and known in (None, ETCD) and not local_nodes,
         offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.unsupported,
     )
     listed = await _with_members(cluster, settings)
@@ -176,7 +178,7 @@ async def _require_resolvable(nodes: tuple[str, ...], settings: Settings) -> Non
                 raise unresolved[0] from None
 
 
-def _reject_unsupported_settings(settings: Settings, system: System, *, demo: bool) -> None:
+def _reject_unsupported_settings(settings: Settings, system: System, *, is_local_cluster: bool) -> None:
     """Raise UsageError for a user, a read consistency or a payload size that the system does not take."""
     facts = system.facts
     if settings.user and facts.takes_key:
@@ -186,7 +188,7 @@ def _reject_unsupported_settings(settings: Settings, system: System, *, demo: bo
         alone = "have no consistency option; leave it out"
         raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
     largest = max((settings.payload_bytes, *settings.payload_steps))
-    compressible = (demo and settings.launch_spec is None) or settings.payload_kind == "json"
+    compressible = (is_local_cluster and settings.launch_spec is None) or settings.payload_kind == "json"
     may_fit = isinstance(system, LimitsValues) or (facts.compresses and compressible)
     if largest > facts.largest_value and not may_fit and settings.traits.makes_load:
         raise UsageError(

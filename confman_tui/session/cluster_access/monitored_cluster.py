@@ -22,14 +22,14 @@ from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.secret import Secret
-from confman_tui.faults.control import DemoControl
+from confman_tui.faults.control import LocalClusterControl
 from confman_tui.history.register import RegisterPace
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.observer.on_loop import observe_on_loop
 from confman_tui.session.cluster_access.certificate_expiries import ExpiryReader
 from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints
-from confman_tui.session.cluster_access.demo_start import chosen_node_names
 from confman_tui.session.cluster_access.identify import IdentifiedCluster, api_key_for
+from confman_tui.session.cluster_access.local_start import chosen_node_names
 from confman_tui.session.cluster_access.one_cluster import require_one_cluster
 from confman_tui.session.cluster_access.wider_command import command_with_node
 from confman_tui.session.monitor_events import Level, NoticeGiven
@@ -66,7 +66,7 @@ class MonitoredCluster:
         self,
         settings: Settings,
         found: IdentifiedCluster,
-        demo: DemoControl | None,
+        local_cluster: LocalClusterControl | None,
         emit: Sink,
         stop: asyncio.Event,
         clock: Clock,
@@ -74,7 +74,7 @@ class MonitoredCluster:
         """``stop`` is set when the current activity must end."""
         self.found = found
         """The nodes, system and credentials with which the cluster was identified."""
-        self.demo = demo
+        self.local_cluster = local_cluster
         self._settings = settings
         self._emit = emit
         self._stop = stop
@@ -100,11 +100,11 @@ class MonitoredCluster:
             clock,
             self.start_child,
             has_workers=bool(settings.workers or settings.expect_workers),
-            chosen_names=chosen_node_names(settings, demo),
-            command_with_node=partial(command_with_node, settings, found.nodes) if demo is None else None,
+            chosen_names=chosen_node_names(settings, local_cluster),
+            command_with_node=partial(command_with_node, settings, found.nodes) if local_cluster is None else None,
         )
         self._expiry_reader = ExpiryReader(self.monitor, tls_options, clock)
-        if demo is not None and settings.sets_raft_timing:
+        if local_cluster is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
         for client in (self.client, self.data_client):
@@ -166,7 +166,7 @@ class MonitoredCluster:
         )
         await self._refuse_wrong_endpoints()
         if self.monitor.responding_nodes():
-            names = chosen_node_names(self._settings, self.demo)
+            names = chosen_node_names(self._settings, self.local_cluster)
             for text in limitations(self.monitor.membership, discover=self._settings.discover, names=names):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
@@ -177,8 +177,8 @@ class MonitoredCluster:
         now = self._clock()
         unidentified = self._errors_of_unidentified_nodes()
         try:
-            if self.demo is None and not self.found.assumed:
-                odd = [node.node for node in view.nodes if node.state is NodeState.NOT_CONFMAN]
+            if self.local_cluster is None and not self.found.assumed:
+                odd = [node.node for node in view.nodes if node.state is NodeState.UNKNOWN_SYSTEM]
                 if not view.responding:
                     odd += [poll.node for poll in unidentified]
                 await reject_unusable_endpoints(self._settings, odd, self.system)
@@ -221,11 +221,11 @@ class MonitoredCluster:
         await self.monitor.stop()
         await self.client.aclose()
         await self.data_client.aclose()
-        if self.demo is not None:
-            await asyncio.to_thread(self.demo.stop)
+        if self.local_cluster is not None:
+            await asyncio.to_thread(self.local_cluster.stop)
 
     def abandon(self) -> None:
         """End the demo cluster at once, without waiting for anything else. Thread-safe."""
         with contextlib.suppress(Exception):
-            if self.demo is not None:
-                self.demo.stop(0.5)
+            if self.local_cluster is not None:
+                self.local_cluster.stop(0.5)

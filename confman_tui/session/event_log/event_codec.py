@@ -15,10 +15,11 @@ from confman_tui.measurement.sample import SecondSample
 from confman_tui.session.events import Event, HealthChanged, SampleRecorded, ScenarioEnded, SeriesEnded
 from confman_tui.storage.files.event_lines import EventLineError as EventLineError
 from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError
+from confman_tui.storage.files.event_lines import saved_name
 from confman_tui.storage.files.formats import with_legacy_reasons_fixed
 from confman_tui.storage.runs.saved_health import HealthAwareDecoder, saved_health
 
-EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
+EVENT_TYPES: Mapping[str, type[Event]] = {saved_name(kind): kind for kind in get_args(Event)}
 
 _LATENCY_SIGNIFICANT_BITS = 7
 """Latencies are stored in buckets up to 1.6 % wide (64 per doubling); exact ones take ten times the file size."""
@@ -33,7 +34,7 @@ class EventCodec(HealthAwareDecoder):
         """Return the event's line, without a line break. Raises TypeError for values that JSON can't hold."""
         if isinstance(event, SampleRecorded) and event.sample.latencies:
             event = replace(event, sample=_with_bucketed_latencies(event.sample))
-        line = (at, type(event).__name__, saved_health(event) if isinstance(event, HealthChanged) else event)
+        line = (at, saved_name(type(event)), saved_health(event) if isinstance(event, HealthChanged) else event)
         try:
             return self._encode(line)
         except UnicodeEncodeError:

@@ -10,15 +10,15 @@ from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
+    CpuUseSampled,
     Event,
-    GeneratorWatched,
     HealthChanged,
     LogSourcesChanged,
     MetricsScraped,
     NodesSampled,
     PhaseChanged,
+    PollingModeChanged,
     UnsavedLinesRead,
-    WatchModeChanged,
 )
 from confman_tui.storage.files.event_lines import dropped_events_text
 from confman_tui.storage.files.output_folder import ResultsError
@@ -43,8 +43,8 @@ class StateEvents:
         PhaseChanged,
         ClusterChanged,
         HealthChanged,
-        WatchModeChanged,
-        GeneratorWatched,
+        PollingModeChanged,
+        CpuUseSampled,
         LogSourcesChanged,
     )
     """Listed in the order in which a front end receives the events."""
@@ -70,10 +70,10 @@ class WatchEventFilter:
 
     def should_save(self, at: float, event: Event) -> bool:
         match event:
-            case WatchModeChanged(alert):
+            case PollingModeChanged(alert):
                 self._fast_polling = alert
                 return True
-            case GeneratorWatched():
+            case CpuUseSampled():
                 return False
             case ClusterChanged(news=False):
                 return self._save_interval_elapsed("view", at)

@@ -10,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.results.model import DrillEnded
+from confman_tui.results.model import DrillResult
 from confman_tui.results.timeline.observed_events import WindowClosed, WindowRevised
 from confman_tui.session.commands import RefusingSession
 from confman_tui.session.event_log.event_codec import EventLineError
@@ -105,7 +105,7 @@ class RecordedEvents:
                 return replace(event, result=self._early_elections.in_result(result))
             case DrillRoundEnded(round_):
                 return replace(event, round=self._early_elections.in_round(round_))
-            case DrillEnded():
+            case DrillResult():
                 return self._early_elections.in_drill(event)
         return event
 

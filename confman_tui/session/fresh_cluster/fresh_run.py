@@ -13,10 +13,10 @@ from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.core.errors import Bottleneck, ConfmanTuiError
 from confman_tui.core.event_loop import supervising, threadsafe
 from confman_tui.core.machine.cpu_use import CpuUse, MeanCpuUse
-from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, FullDisk
+from confman_tui.faults.control import CrashPhase, EndedNode, FullDisk, LocalClusterControl
 from confman_tui.measurement.saturation import MIN_DURATION_S
-from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names
-from confman_tui.session.events import Event, GeneratorWatched, NodesSampled, Sink
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster, chosen_node_names
+from confman_tui.session.events import CpuUseSampled, Event, NodesSampled, Sink
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -25,7 +25,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.command_table import DRILL
 
 _MAX_LOG_CHARS = 1_000_000
-MakeSession = Callable[[Settings, Sink, MakeDemo], Session]
+MakeSession = Callable[[Settings, Sink, MakeLocalCluster], Session]
 _Result_co = TypeVar("_Result_co", covariant=True)
 
 
@@ -74,11 +74,16 @@ class FreshRun:
     """Runs the scenarios in turn, or one drill round. What was measured stays after an error."""
 
     def __init__(
-        self, settings: Settings, emit: Sink, make_demo: MakeDemo, folder: Path, make_session: MakeSession = Session
+        self,
+        settings: Settings,
+        emit: Sink,
+        make_local_cluster: MakeLocalCluster,
+        folder: Path,
+        make_session: MakeSession = Session,
     ) -> None:
         """The nodes' logs go below ``folder`` if one of them crashes. Those that a start error names go to the
         output folder, since ``folder`` is removed if the first cluster never starts."""
-        self.session = make_session(settings, self._on_event, self._make_watched_cluster)
+        self.session = make_session(settings, self._on_event, self._make_and_keep_cluster)
         self.session.is_sample = True
         self.finished = False
         """Whether it ran to its end, or to a crash."""
@@ -92,9 +97,9 @@ class FreshRun:
         """Only errors and marked lines."""
         self._machine = MeanCpuUse()
         self._emit = emit
-        self._make_demo = make_demo
+        self._make_local_cluster = make_local_cluster
         self._folder = folder
-        self._nodes: DemoControl | None = None
+        self._nodes: LocalClusterControl | None = None
 
     @property
     def machine(self) -> CpuUse | None:
@@ -152,15 +157,15 @@ class FreshRun:
         else:
             await run_scenarios_in_turn(session, settings.scenario_names)
 
-    def _make_watched_cluster(self, settings: Settings) -> DemoControl:
-        nodes = self._nodes = self._make_demo(settings)
+    def _make_and_keep_cluster(self, settings: Settings) -> LocalClusterControl:
+        nodes = self._nodes = self._make_local_cluster(settings)
         nodes.before_stop = lambda: self._inspect(nodes)
         return nodes
 
     def _on_event(self, event: Event) -> None:
         if isinstance(event, NodesSampled):
             self.node_log.extend(line for line in event.lines if line.is_error_or_marked)
-        elif isinstance(event, GeneratorWatched):
+        elif isinstance(event, CpuUseSampled):
             self._machine.add(event.sample.machine, event.sample.seconds)
         if self._nodes is not None:  # no event comes while they start
             self._nodes.results_folder = self._folder
@@ -177,7 +182,7 @@ class FreshRun:
                 crash for crash in self._nodes.crashes if as_trial or crash.phase is not CrashPhase.SHUTDOWN
             )
 
-    def _inspect(self, nodes: DemoControl) -> None:
+    def _inspect(self, nodes: LocalClusterControl) -> None:
         """Look at the nodes for the last time, on the thread that is about to stop them and remove their folders."""
         nodes.results_folder = self._folder
         nodes.take_ended()

@@ -7,7 +7,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from confman_tui.core.secret import hide_in_own_text
-from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics, RunKind
+from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics
+from confman_tui.results.run_kind import RunKind
 from confman_tui.settings import Settings
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import read_manifest

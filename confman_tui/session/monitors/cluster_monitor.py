@@ -33,7 +33,7 @@ from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock, now, suspended_s
 from confman_tui.core.errors import Bottleneck, ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, start_task, threadsafe
-from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation, run_queue_wait_s
+from confman_tui.core.machine.core_wait import StarvationMeter, cause_of_starvation, run_queue_wait_s
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.core.silence import MIN_UNOBSERVED_S
@@ -42,7 +42,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import MembersRead, ObserverOptions
 from confman_tui.results.timeline.observed_events import ClusterChanged, FactObserved, TimeNotObserved
-from confman_tui.session.monitor_events import Level, MetricsScraped, NoticeGiven, WatchModeChanged
+from confman_tui.session.monitor_events import Level, MetricsScraped, NoticeGiven, PollingModeChanged
 from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
@@ -151,7 +151,7 @@ class Monitor:
             command_with_node=command_with_node,
         )
         self.health = HealthMonitor(tracker, emit, self._scrape_early)
-        self._starvation = StarvationWatch(self._observer_wait_s)
+        self._starvation = StarvationMeter(self._observer_wait_s)
         self.machine: Callable[[], CpuUse | None] = lambda: None
         """Returns who has used this machine's CPU lately."""
         self.is_relay_stopped: Callable[[], bool] = lambda: False
@@ -222,7 +222,7 @@ class Monitor:
     def _on_polling_mode(self, fast: bool, at: float, reason: str) -> None:
         if fast:
             self._fast_polling_began.set()
-        self._emit(WatchModeChanged(fast, at, reason, self.polling_intervals))
+        self._emit(PollingModeChanged(fast, at, reason, self.polling_intervals))
 
     def _on_scrape(self, scrape: NodeScrape) -> None:
         self.metrics.add(scrape)
@@ -354,7 +354,7 @@ class Monitor:
         for url, why in self._certificate_errors_by_node.items():
             raise ClusterError(f"no connection to {url}: {why}")
         for node in self.view.nodes:
-            if node.state is NodeState.NOT_CONFMAN:
+            if node.state is NodeState.UNKNOWN_SYSTEM:
                 raise UnknownSystemError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
 
     def start_recording(self, probe_s: float = 0.0) -> None:

@@ -23,7 +23,7 @@ from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.local_nodes import NodeIdentifier, bridged_nodes, local_nodes, processes_of
 from confman_tui.measurement.saturation import GeneratorSample
-from confman_tui.session.events import GeneratorWatched, Sink
+from confman_tui.session.events import CpuUseSampled, Sink
 
 _Key = TypeVar("_Key", tuple[str, int], int, str)
 
@@ -73,14 +73,14 @@ class CpuMeter:
         self,
         nodes: Collection[str],
         *,
-        demo_pids: Callable[[], Mapping[str, int]] | None,
+        local_cluster_pids: Callable[[], Mapping[str, int]] | None,
         responding: Callable[[], Collection[str]],
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        """``demo_pids`` returns the demo nodes' pids; if it is None, the processes behind the ports of the responding
-        nodes are looked up."""
+        """``local_cluster_pids`` returns the pids of a local cluster's nodes; if it is None, the processes behind
+        the ports of the responding nodes are looked up."""
         self._nodes = tuple(nodes)
-        self._get_demo_pids = demo_pids
+        self._get_local_cluster_pids = local_cluster_pids
         self._responding = responding
         self._monotonic = monotonic
         self._local_nodes: tuple[str, ...] | None = None
@@ -113,7 +113,7 @@ class CpuMeter:
         _collect_cpu_times(self._node_processes, spent)
         _collect_cpu_times(self._children_of_nodes, spent)
         before, self._cpu_s_by_pid = self._cpu_s_by_pid, spent
-        if self._get_demo_pids is not None:  # a node that is new here has started since the last reading
+        if self._get_local_cluster_pids is not None:  # a node that is new here has started since the last reading
             before = {process.pid: 0.0 for process in self._node_processes.values()} | before
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
         identified = self._identified_nodes(at)
@@ -138,7 +138,7 @@ class CpuMeter:
         return load.divided(program, by_affinity, hides_nodes=bool(hidden))
 
     def _identified_nodes(self, at: float) -> Mapping[str, psutil.Process]:
-        if self._get_demo_pids is None:
+        if self._get_local_cluster_pids is None:
             return self._identifier.nodes_among(self._node_processes, at)
         return self._node_processes
 
@@ -151,15 +151,15 @@ class CpuMeter:
         """Search once for this program's processes and the launched nodes' own, which descend from it too."""
         with suppress(*PROCESS_ERRORS):
             found = {child.pid: child for child in psutil.Process(self._pid).children(recursive=True)}
-            launched = self._node_processes if self._get_demo_pids is not None else {}
+            launched = self._node_processes if self._get_local_cluster_pids is not None else {}
             self._children_of_nodes = _descendants_by_node(launched, found.values())
             for process in (*self._node_processes.values(), *self._children_of_nodes.values()):
                 found.pop(process.pid, None)
             self._children = {pid: self._children.get(pid, child) for pid, child in found.items()}
 
     def _find_node_processes(self, at: float) -> None:
-        if self._get_demo_pids is not None:
-            pids = self._get_demo_pids()
+        if self._get_local_cluster_pids is not None:
+            pids = self._get_local_cluster_pids()
             for node, pid in pids.items():
                 if node not in self._node_processes or self._node_processes[node].pid != pid:
                     self._node_processes.pop(node, None)
@@ -248,7 +248,7 @@ class GeneratorMonitor:
 
     def start(self) -> None:
         self._reading_schedule_start = self._clock()
-        self._task = start_task(self._sample_forever(), name="generator watch")
+        self._task = start_task(self._sample_forever(), name="CPU sampling")
 
     async def stop(self) -> None:
         await cancel_and_wait([self._task])
@@ -306,7 +306,7 @@ class GeneratorMonitor:
                 others_cpu=reading.other_programs,
                 usable_cpu=reading.usable,
             )
-            self._emit(GeneratorWatched(self.latest))
+            self._emit(CpuUseSampled(self.latest))
 
     def _tui_lag_s(self, at: float) -> float | None:
         if self._last_tui_report is None:

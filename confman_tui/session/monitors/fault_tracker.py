@@ -157,7 +157,7 @@ class FaultTracker:
             return
         for cycle in active:
             is_overdue = view.at - self._leaderless_since[cycle] >= limit_s - _SIMULTANEOUS_S
-            is_on_own_cluster = self.injector.fault_methods.demo and cycle.fault.command is None
+            is_on_own_cluster = self.injector.fault_methods.is_local_cluster and cycle.fault.command is None
             if is_on_own_cluster and not is_overdue:
                 continue
             if cycle.leaderless_s is None:

@@ -34,12 +34,12 @@ from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.events import (
+    CpuUseSampled,
     ElectionAdvanced,
     ElectionEventsAdded,
     ElectionMeasured,
     Event,
     FaultCaused,
-    GeneratorWatched,
     Level,
     LogSourcesChanged,
     NoticeGiven,
@@ -136,7 +136,7 @@ class IncidentTracker(ChangeListener):
                 self._records.sources.set_log_sources(sources, at)
             case FaultCaused(fault):
                 self._records.sources.add_fault(fault)
-            case GeneratorWatched(sample):
+            case CpuUseSampled(sample):
                 self._records.sources.add_cpu(sample.at, sample.seconds, sample.node_cpu, sample.machine_cpu)
         self._emit(event)
 

@@ -9,7 +9,7 @@ from confman_tui.checks.data_location import full_disk_finding
 from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, start_task
-from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, full_disk_text
+from confman_tui.faults.control import CrashPhase, EndedNode, LocalClusterControl, full_disk_text
 from confman_tui.faults.unsynced_report import kill_statement, untested_statements
 from confman_tui.history.finding import Finding
 from confman_tui.session.events import Level, NoticeGiven, Sink
@@ -24,7 +24,7 @@ class NodeMonitor:
 
     def __init__(
         self,
-        nodes: DemoControl,
+        nodes: LocalClusterControl,
         on_crash: Callable[[EndedNode], None],
         emit: Sink,
         clock: Clock,
@@ -43,7 +43,7 @@ class NodeMonitor:
     async def start(self) -> None:
         """Start monitoring, and wait for the first reading."""
         self._pids = await asyncio.to_thread(lambda: dict(self._nodes.pids))
-        self._task = start_task(self._watch_processes(), name="node monitor")
+        self._task = start_task(self._monitor_processes(), name="node monitor")
         self.reader.update(pids=self._pids)
         self.reader.start(self._nodes.node_folders, self._nodes.marks)
         await self.read_now()
@@ -68,7 +68,7 @@ class NodeMonitor:
         self.has_finding_on_disk = finding is not None
         return finding
 
-    async def _watch_processes(self) -> None:
+    async def _monitor_processes(self) -> None:
         while True:
             ended, pids = await asyncio.to_thread(lambda: (self._nodes.take_ended(), dict(self._nodes.pids)))
             self._report_unsynced_losses()

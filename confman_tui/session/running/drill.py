@@ -22,7 +22,7 @@ from confman_tui.faults.quorum import why_never_safe
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.existing_data import refuse_writes
-from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
+from confman_tui.session.events import DrillResult, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down
@@ -43,7 +43,7 @@ LOAD_STARTUP_S = 0.5
 """How long it takes until all users have started and their writes are observed."""
 
 
-async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | None:
+async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillResult | None:
     """Run the drill, with ``warmup_s`` seconds of warm-up before its first round, and write its files; None if it was
     stopped before it began. Raises UsageError for an impossible fault or user count, and ClusterError if there is no
     leader, a node is down, or seeding fails."""
@@ -60,7 +60,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
     session.stops.begin_activity()
     plan = await _plan_drill(session)
     run = await _prepare_load(session, warmup_s)
-    ended: DrillEnded | None = None
+    ended: DrillResult | None = None
     if run is not None and await run.streams.start(session.stops.activity):
         rounds = f"{plan.rounds} round{plural_s(plan.rounds)} of {POWER_CUT if plan.power_cut else plan.kind}"
         session.report_phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
@@ -103,7 +103,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
             monitor.wait_for(lambda view: not nodes_down(view), NODES_UP_TIMEOUT_S), session.stops.activity, 0.0
         )
     leader = await session.cluster.wait_for_leader()
-    if leader is not None and session.cluster.demo is not None:
+    if leader is not None and session.cluster.local_cluster is not None:
         # new nodes are not yet known to serve, so the preview would warn of a lost quorum
         await monitor.wait_for_conclusive_health(session.stopping)
     if leader is None or session.stopping():
@@ -209,7 +209,7 @@ class SessionDrillHost:
 
 async def _drill_under_load(
     cluster: SessionDrillHost, plan: DrillPlan, stop: asyncio.Event, warmup_s: float
-) -> DrillEnded:
+) -> DrillResult:
     cluster.start_load()
     try:
         # Only a state under load can be steady; the probe's regular writes before that must not count.

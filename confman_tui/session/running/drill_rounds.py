@@ -35,7 +35,7 @@ from confman_tui.faults.report import (
 from confman_tui.history.statement import Statement
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.reasons.statements import NodeLost
-from confman_tui.session.events import DrillEnded, DrillRound
+from confman_tui.session.events import DrillResult, DrillRound
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (
     WRITES_LAG_S,
@@ -101,7 +101,7 @@ class DrillHost(Protocol):
         not be injected."""
 
 
-async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
+async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillResult:
     """Run the rounds and the checks. Every fault is undone, whatever happens. Raises ClusterError without a leader."""
     view = host.tracker.log.view
     if view.leader is None:
@@ -112,7 +112,7 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
         drill.results.append(replace(await drill.run(len(drill.results) + 1), rolling=bool(plan.members)))
         host.round_ended(drill.results[-1])
     load = await host.finish(drill.skipped)
-    ended = DrillEnded(tuple(drill.results), load=load, stopped=host.stopping)
+    ended = DrillResult(tuple(drill.results), load=load, stopped=host.stopping)
     return replace(ended, own_findings=drill_findings(ended, plan, drill.lost_node, drill.unrecovered_rounds))
 
 

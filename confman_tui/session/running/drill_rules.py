@@ -27,7 +27,7 @@ from confman_tui.results.reasons.statements import (
     RoundsWithoutWrites,
 )
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
-from confman_tui.session.events import DrillEnded, DrillRound
+from confman_tui.session.events import DrillResult, DrillRound
 from confman_tui.settings.faults.kinds import FaultKind
 
 MIN_WRITES_PER_S = 5.0
@@ -106,7 +106,7 @@ def why_not_steady(log: FaultLog, writes: WriteStream, plan: DrillPlan, now: flo
 
 
 def drill_findings(
-    drill: DrillEnded, plan: DrillPlan, lost_node: Statement | None = None, unrecovered_rounds: int = 0
+    drill: DrillResult, plan: DrillPlan, lost_node: Statement | None = None, unrecovered_rounds: int = 0
 ) -> tuple[Finding, ...]:
     """Return the drill's own findings. ``lost_node`` is about a node that failed without an injected fault and stayed
     down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
@@ -131,7 +131,7 @@ def drill_findings(
     return tuple(findings)
 
 
-def _downtimes_between_rounds(drill: DrillEnded) -> list[MeasuredDowntime]:
+def _downtimes_between_rounds(drill: DrillResult) -> list[MeasuredDowntime]:
     """Return each write downtime that ended after one round and before the next."""
     spans = [(round_.began, round_.ended) for round_ in drill.rounds if round_.began and round_.ended]
     pauses = [(ended, began) for (_, ended), (began, _) in pairwise(spans)]

@@ -34,7 +34,7 @@ async def with_failure_details(session: Session, run: ScenarioRun, result: Scena
 
 
 def _unsynced_finding(session: Session, run: ScenarioRun, *, has_failed: bool) -> Finding | None:
-    nodes = session.cluster.demo
+    nodes = session.cluster.local_cluster
     if nodes is None:
         return None
     if not run.settings.lose_unsynced:
@@ -49,7 +49,7 @@ def _unsynced_finding(session: Session, run: ScenarioRun, *, has_failed: bool) -
 
 
 async def _with_node_data(session: Session, run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
-    nodes = session.cluster.demo
+    nodes = session.cluster.local_cluster
     keeper = session.saver.node_data
     if nodes is None or not (keeper.is_enabled and nodes.node_folders and keeper.is_wanted(result)):
         return result

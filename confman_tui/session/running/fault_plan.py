@@ -43,7 +43,7 @@ def check_faults(settings: Settings) -> None:
             lengths = [settings.duration_s or settings.step_s]
     for length in lengths:
         ends_s = None if length is None else settings.warmup_s + length
-        schedule = faults_of_run(settings, node_count=nodes, demo=settings.demo, ends_s=ends_s)
+        schedule = faults_of_run(settings, node_count=nodes, is_local_cluster=settings.demo, ends_s=ends_s)
         # Headless runs are refused later, when their nodes are known. In the TUI a run may start at any time.
         if means.injects_by_command and not settings.yes and not settings.headless:
             lines = schedule_commands(schedule, means, lambda step, kind: ())
@@ -74,12 +74,12 @@ def planned_duration_s(settings: Settings, scenario_s: float) -> float | None:
     return settings.duration_s or scenario_s
 
 
-def faults_of_run(settings: Settings, *, node_count: int, demo: bool, ends_s: float | None) -> Schedule:
+def faults_of_run(settings: Settings, *, node_count: int, is_local_cluster: bool, ends_s: float | None) -> Schedule:
     """Return one run's ``--faults`` steps in their order; raises UsageError for a wrong step. ``ends_s`` is the run's
     end in seconds from its first request; None (unknown) leaves out random faults."""
     if settings.faults is None:
         return ()
-    means = FaultInjectionMethods.from_settings(settings, demo=demo)
+    means = FaultInjectionMethods.from_settings(settings, is_local_cluster=is_local_cluster)
     try:
         faults = parse(settings.faults)
         if isinstance(faults, RandomFaults):

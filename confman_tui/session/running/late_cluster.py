@@ -78,5 +78,5 @@ async def _wait_for_new_signs(session: Session, is_still_offline: Callable[[], b
 
 def _signs_of_cluster(view: ClusterView) -> set[NodeState]:
     """Return whether a node leads, and whether one responds with an error, or as another system than assumed."""
-    signs = {node.state for node in view.nodes} & {NodeState.NOT_CONFMAN, NodeState.SERVER_ERROR}
+    signs = {node.state for node in view.nodes} & {NodeState.UNKNOWN_SYSTEM, NodeState.SERVER_ERROR}
     return signs if view.write_endpoint is None else signs | {NodeState.LEADER}

@@ -58,7 +58,7 @@ def effective_settings(session: Session) -> Settings:
     return replace(
         session.settings,
         tier=cluster.dataset.tier.name,
-        demo=cluster.demo is not None,
+        demo=cluster.local_cluster is not None,
         request_timeout_s=cluster.request_timeout_s,
     )
 

@@ -31,7 +31,7 @@ def with_repeat_command(session: Session, run: ScenarioRun, result: ScenarioResu
     command = repeat_command(settings)
 
     needs = list(needs_of_command(settings, command))
-    if session.cluster.demo is not None and session.cluster.demo.issued_api_key:
+    if session.cluster.local_cluster is not None and session.cluster.local_cluster.issued_api_key:
         needs = [need for need in needs if need is not RepeatNeed.API_KEY]  # the new nodes will issue one too
     if session.confirmed_bytes and not settings.yes and RepeatNeed.YES not in needs:
         needs.append(RepeatNeed.YES)
@@ -91,7 +91,9 @@ def _with_key_faults(settings: Settings, run: ScenarioRun, cycles: list[FaultCyc
     schedule = (*run.faults.schedule, *typed)
     settings = replace(settings, faults=format_schedule(schedule))
     try:
-        faults_of_run(with_permissions_for(schedule, settings), node_count=nodes, demo=settings.demo, ends_s=ends_s)
+        faults_of_run(
+            with_permissions_for(schedule, settings), node_count=nodes, is_local_cluster=settings.demo, ends_s=ends_s
+        )
     except UsageError:
         return None
     return settings

@@ -132,7 +132,12 @@ def schedule_of(session: Session, plan: RunPlan, step: SeriesStep | None = None)
         return ()
     cluster = session.cluster
     ends_s = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
-    return faults_of_run(session.settings, node_count=len(cluster.nodes), demo=cluster.demo is not None, ends_s=ends_s)
+    return faults_of_run(
+        session.settings,
+        node_count=len(cluster.nodes),
+        is_local_cluster=cluster.local_cluster is not None,
+        ends_s=ends_s,
+    )
 
 
 async def new_run(

@@ -79,7 +79,7 @@ async def require_consistent_members(session: Session) -> None:
     """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
     writing. Once the hashes were found equal, they are not compared again."""
     cluster = session.cluster
-    if cluster.demo is not None or session.settings.read_only or signs_of(cluster.system) is None:
+    if cluster.local_cluster is not None or session.settings.read_only or signs_of(cluster.system) is None:
         return
     health = await cluster.monitor.wait_for_conclusive_health(session.stopping)
     if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not session.stopping():

@@ -23,7 +23,7 @@ from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import StopCause
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes, with_late_example
 from confman_tui.results.reasons.statements import LateWaitSkipped, RejectedWritesUnread
 from confman_tui.results.timeline.incidents import first_request_at
@@ -176,7 +176,7 @@ class LateWriteCheck:
             text = late_phantoms_text(run.name, keys)
             session.tree.add_finding(Finding.of_reason(EXIT_DATA_LOSS, Reason.LATE_PHANTOMS, text))
             return
-        if self._cluster.demo is not None and session.saver.node_data.is_enabled:
+        if self._cluster.local_cluster is not None and session.saver.node_data.is_enabled:
             result = with_note_on_late_failure(result)
         example = late_phantom_example(
             reading.first_key_by_run[name], reading.wrong_nodes_by_run[name], first_request_at(result)
@@ -189,7 +189,7 @@ class LateWriteCheck:
         publishes = run.writer.publishes = not session.tree.result.has_later_result_like(holder)
         if isinstance(holder, ScenarioResult):
             session.tree.add_part(run.publish(holder))
-        elif isinstance(holder, DrillEnded):
+        elif isinstance(holder, DrillResult):
             session.tree.add_part(run.writer.write_drill(replace(holder, load=run.publish(result))))
         else:
             run.publish(result)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.core.errors import FAILURES_OF_NODES
 from confman_tui.core.machine.folder_copy import CopyStoppedError, FolderCopy
-from confman_tui.faults.control import DemoControl
+from confman_tui.faults.control import LocalClusterControl
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.model import ScenarioResult
@@ -60,7 +60,9 @@ class NodeDataKeeper:
     def keep_only_if(self, is_wanted: Callable[[ScenarioResult], bool]) -> None:
         self.is_wanted = is_wanted
 
-    def keep(self, nodes: DemoControl, run_folder: Path, should_stop: Callable[[], bool]) -> tuple[str, Finding]:
+    def keep(
+        self, nodes: LocalClusterControl, run_folder: Path, should_stop: Callable[[], bool]
+    ) -> tuple[str, Finding]:
         """Copy the nodes' folders, without the files that this program wrote there. Return the copy's path, or "", and
         a note that says where it is or why there is none. Blocks for up to some seconds."""
         target = run_folder / FOLDER_NAME
@@ -96,7 +98,7 @@ class NodeDataKeeper:
         return None
 
 
-def _copy_node(nodes: DemoControl, node: str, copy: FolderCopy, should_stop: Callable[[], bool]) -> bool:
+def _copy_node(nodes: LocalClusterControl, node: str, copy: FolderCopy, should_stop: Callable[[], bool]) -> bool:
     """Copy the node's folder, and return whether the copy shows it at one moment.
 
     A pause for the whole copy would cause elections. But after a run most nodes write little, so the copy is repeated
@@ -111,7 +113,7 @@ def _copy_node(nodes: DemoControl, node: str, copy: FolderCopy, should_stop: Cal
     return False
 
 
-def _update_while_paused(nodes: DemoControl, node: str, copy: FolderCopy) -> bool:
+def _update_while_paused(nodes: LocalClusterControl, node: str, copy: FolderCopy) -> bool:
     deadline = time.monotonic() + MAX_PAUSE_S
     with suppress(CopyStoppedError), nodes.paused_briefly(node, MAX_PAUSE_S) as is_paused:
         if is_paused:

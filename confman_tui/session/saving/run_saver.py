@@ -17,16 +17,10 @@ from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.history.finding import Finding
 from confman_tui.measurement.plan import RunPlan
-from confman_tui.results.manifest import (
-    ClusterInfo,
-    Manifest,
-    ManifestMetrics,
-    MonitoringInfo,
-    RunKind,
-    verdict_fields,
-)
-from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
+from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics, MonitoringInfo, verdict_fields
+from confman_tui.results.model import DrillResult, RunSeries, SeriesKind
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import suite_id_for
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
@@ -101,7 +95,7 @@ class RunSaver:
                 recording.write(at, event)
         if run is None:
             return
-        if isinstance(event, DrillEnded) or (
+        if isinstance(event, DrillResult) or (
             isinstance(event, ScenarioEnded) and event.result.catalogue_name != DRILL_NAME
         ):
             run.schedule_end(at)
@@ -116,7 +110,12 @@ class RunSaver:
         """Create the folder of repeat ``number`` (from 1) out of ``runs``, and start recording its events."""
         self._end_run()
         parent = self._series_recording.folder.id if self._series_recording is not None else ""
-        kind: RunKind = "drill" if run.name == DRILL_NAME else "step" if run.is_series_step else "scenario"
+        if run.name == DRILL_NAME:
+            kind = RunKind.DRILL
+        elif run.is_series_step:
+            kind = RunKind.STEP
+        else:
+            kind = RunKind.SCENARIO
         if number == 1:
             self._first_repeat_run_id = ""
         more = manifest_fields_of_plan(run.plan, run.entries_before) | {"faults": format_schedule(run.faults.schedule)}
@@ -126,7 +125,7 @@ class RunSaver:
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id
             self._update_manifest(folder, group=folder.id)
-        if folder is not None and self._is_in_suite and kind == "scenario":
+        if folder is not None and self._is_in_suite and kind is RunKind.SCENARIO:
             first = self._first_run_of_suite or folder.manifest
             self._first_run_of_suite = first
             self._update_manifest(
@@ -163,18 +162,17 @@ class RunSaver:
 
     @property
     def is_in_sweep(self) -> bool:
-        return self._series_recording is not None and self._series_recording.folder.manifest.kind == "sweep"
+        return self._series_recording is not None and self._series_recording.folder.manifest.kind is RunKind.SWEEP
 
     def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
         """Create a series' folder, adding ``fields`` to its manifest; return its ID, or "" on failure. Later runs are
         the series' steps."""
         self._end_run()
         sweep = series.kind is SeriesKind.ENTRIES
+        kind = RunKind.SWEEP if sweep else RunKind.SERIES
         name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
         more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
-        folder = self._new_folder(
-            "sweep" if sweep else "series", name, settings, {**more, **(fields or {})}, self._report_error
-        )
+        folder = self._new_folder(kind, name, settings, {**more, **(fields or {})}, self._report_error)
         if folder is not None and folder.manifest.repeats > 1:
             self._first_repeat_series_id = folder.id if folder.manifest.repeat == 1 else self._first_repeat_series_id
             self._update_manifest(folder, group=self._first_repeat_series_id)
@@ -217,11 +215,11 @@ class RunSaver:
         that has one already only gets its present cluster."""
         at = self._session.clock()
         if self._watch_folder is not None:
-            present = manifest_for("watch", WATCH, at, settings, self._session.cluster, collect_environment())
+            present = manifest_for(RunKind.WATCH, WATCH, at, settings, self._session.cluster, collect_environment())
             self._update_manifest(self._watch_folder, cluster=present.cluster)
             return
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
-        self._watch_folder = self._new_folder("watch", WATCH, settings, more, self._report_error)
+        self._watch_folder = self._new_folder(RunKind.WATCH, WATCH, settings, more, self._report_error)
         self._series_recording = self._start_recording(self._watch_folder, sparse=True)
 
     def discard_watch(self) -> None:
@@ -290,7 +288,7 @@ def manifest_for(
     **overrides: Any,
 ) -> Manifest:
     """Return the manifest of a run that begins at ``started`` (epoch seconds). ``overrides`` replace its fields."""
-    sets_timing = cluster.demo is not None and settings.sets_raft_timing
+    sets_timing = cluster.local_cluster is not None and settings.sets_raft_timing
     common = Manifest(
         id=id_for(started, name, settings.tier),
         kind=kind,
@@ -309,13 +307,13 @@ def manifest_for(
         cluster=ClusterInfo(
             nodes=cluster.nodes,
             entry=cluster.first_endpoint,
-            context=(settings.context or "") if cluster.demo is None else "",
-            demo=cluster.demo is not None,
+            context=(settings.context or "") if cluster.local_cluster is None else "",
+            demo=cluster.local_cluster is not None,
             fsync=cluster.fsync,
             heartbeat_ms=settings.demo_heartbeat_ms if sets_timing else None,
-            rtt_ms=settings.demo_rtt_ms if cluster.demo is not None else 0,
-            relay=cluster.demo is not None and settings.demo_relay,
-            lose_unsynced=cluster.demo is not None and settings.lose_unsynced,
+            rtt_ms=settings.demo_rtt_ms if cluster.local_cluster is not None else 0,
+            relay=cluster.local_cluster is not None and settings.demo_relay,
+            lose_unsynced=cluster.local_cluster is not None and settings.lose_unsynced,
             election_timeout_ms=settings.demo_election_timeout_ms if sets_timing else None,
             launch=settings.launch_name,
             launch_env=settings.redacted_launch_env,

@@ -10,8 +10,8 @@ from confman_tui.clients.leader_requests import unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.history.finding import Finding
 from confman_tui.session.cluster_access.connect_errors import environment_hint
-from confman_tui.session.cluster_access.demo_start import MakeDemo, start_and_identify_demo
 from confman_tui.session.cluster_access.identify import find_cluster
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster, start_and_identify
 from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
 from confman_tui.settings import Settings
 
@@ -24,7 +24,7 @@ class StatusSession:
         self,
         settings: Settings,
         emit: Sink,
-        make_demo: MakeDemo,
+        make_local_cluster: MakeLocalCluster,
         *,
         clock: Clock = now,
         cluster_class: type[MonitoredCluster] = MonitoredCluster,
@@ -36,7 +36,7 @@ class StatusSession:
         self.findings: list[Finding] = []
         """The reasons for an exit code other than 0."""
         self._emit = emit
-        self._make_demo = make_demo
+        self._make_local_cluster = make_local_cluster
         self._cluster_class = cluster_class
         self._cluster: MonitoredCluster | None = None
 
@@ -50,7 +50,7 @@ class StatusSession:
         stop = self.stop_requested
         processes = None
         if self.settings.demo:
-            processes, found, self.settings = await start_and_identify_demo(self._make_demo, self.settings, stop)
+            processes, found, self.settings = await start_and_identify(self._make_local_cluster, self.settings, stop)
         else:
             found = await unless_stopped(find_cluster(self.settings), stop, 0.0)
         self._cluster = self._cluster_class(self.settings, found, processes, self._emit, stop, self.clock)

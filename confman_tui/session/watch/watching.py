@@ -26,8 +26,8 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.watch_outcome import WatchOutcome
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
-from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.cluster_access.identify import find_cluster
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
@@ -39,18 +39,18 @@ from confman_tui.settings import Settings
 _IDENTIFY_EVERY_S = 2.0
 
 
-def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> Session:
+def session_for(settings: Settings, emit: Sink, make_local_cluster: MakeLocalCluster, **options: Any) -> Session:
     """Create a `WatchSession` for the commands that only monitor, and a full `Session` for all others. ``options``
     are the keywords of `Session`."""
     kind = WatchSession if settings.traits.only_monitors else Session
-    return kind(settings, emit, make_demo, **options)
+    return kind(settings, emit, make_local_cluster, **options)
 
 
 class WatchSession(Session):
     """A read-only session, which has no load and draws its verdict from the polls."""
 
-    def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> None:
-        super().__init__(settings, emit, make_demo, **options)
+    def __init__(self, settings: Settings, emit: Sink, make_local_cluster: MakeLocalCluster, **options: Any) -> None:
+        super().__init__(settings, emit, make_local_cluster, **options)
         self._timeline = RunTimeline()
         self.watched = self._timeline.watched
         """A summary of the elections, leaderless time and health observed so far."""
@@ -80,7 +80,7 @@ class WatchSession(Session):
         is_assumed = self.cluster.found.assumed
         while is_assumed and not monitor.view_machine.has_status:
             await asyncio.sleep(_IDENTIFY_EVERY_S)
-            if any(node.state in (NodeState.NOT_CONFMAN, NodeState.SERVER_ERROR) for node in monitor.view.nodes):
+            if any(node.state in (NodeState.UNKNOWN_SYSTEM, NodeState.SERVER_ERROR) for node in monitor.view.nodes):
                 with suppress(ClusterError, UsageError):
                     if not (await find_cluster(self.settings)).assumed:
                         return

@@ -159,7 +159,7 @@ class CommandTarget(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class FaultInjectionMethods:
-    demo: bool = False
+    is_local_cluster: bool = False
     """Whether it is the demo cluster or a launched one, on which this program injects faults itself."""
     signals: bool = False
     """Whether processes of this machine may be killed and paused."""
@@ -176,14 +176,14 @@ class FaultInjectionMethods:
     ``--allow-faults`` for one signal, and of ``--restart-cmd`` for one start."""
 
     @classmethod
-    def from_settings(cls, settings: FaultSettings, *, demo: bool | None = None) -> FaultInjectionMethods:
-        """Build from the settings. ``demo``, if given, overrides that setting."""
+    def from_settings(cls, settings: FaultSettings, *, is_local_cluster: bool | None = None) -> FaultInjectionMethods:
+        """Build from the settings. ``is_local_cluster``, if given, overrides ``settings.demo``."""
         own = settings.commands_by_kind
-        is_local = settings.demo if demo is None else demo
+        is_local = settings.demo if is_local_cluster is None else is_local_cluster
         if is_local:
             guards_quorum = not settings.no_quorum_guard
             if settings.launch_spec is None:
-                return cls(demo=True, relays_messages=not can_relay(settings), guards_quorum=guards_quorum)
+                return cls(is_local_cluster=True, relays_messages=not can_relay(settings), guards_quorum=guards_quorum)
             links = {kind: own[kind] for kind in LINK_COMMAND_KINDS if kind in own}
             has_relay = can_relay(settings) and not links
             return cls(
@@ -241,7 +241,7 @@ class FaultInjectionMethods:
                 f"{kind} drops single Raft messages, which the relay can't do in a byte stream "
                 "(use isolate, partition or slow)"
             )
-        if self.demo or kind in self.commands or (self.signals and kind in SIGNALS):
+        if self.is_local_cluster or kind in self.commands or (self.signals and kind in SIGNALS):
             return ""
         if kind.affects_links or kind is FaultKind.HEAL:
             cut = kind if kind is FaultKind.PARTITION else FaultKind.ISOLATE
@@ -255,7 +255,7 @@ class FaultInjectionMethods:
 
     def why_drill_unsupported(self, fault: str) -> str:
         """Return a clause that says why a drill with this value of ``--fault`` can't run; empty if it can."""
-        if fault == POWER_CUT and not self.demo:
+        if fault == POWER_CUT and not self.is_local_cluster:
             return POWER_CUT_IS_LOCAL_TEXT
         return self.why_unsupported(fault_kind_of_drill(fault)) or (
             self.why_unsupported(FaultKind.RESTART) if fault == ROLLING_RESTART else ""

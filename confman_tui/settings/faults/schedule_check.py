@@ -19,7 +19,7 @@ def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, end
             raise ScheduleError(f"'{step}' is after the end of the run, which lasts {format_time(ends_s)} in all")
     if methods.guards_quorum:
         _check_quorum(schedule, nodes)
-    if not methods.demo:
+    if not methods.is_local_cluster:
         _check_one_node_stays(schedule, nodes)
 
 
@@ -28,7 +28,7 @@ def _check_means(step: FaultStep, methods: FaultInjectionMethods) -> None:
         return
     if why := methods.why_unsupported(step.kind):
         raise ScheduleError(f"'{step}': {why}")
-    if step.removes_node and step.target == ALL and not methods.demo:
+    if step.removes_node and step.target == ALL and not methods.is_local_cluster:
         raise ScheduleError(f"'{step}': {POWER_CUT_IS_LOCAL_TEXT}")
     if step.kind.ends_process and step.has_end and (why := methods.why_unsupported(FaultKind.RESTART)):
         raise ScheduleError(f"'{step}': {why}, so leave {'until' if step.until else 'for'} out")

@@ -10,7 +10,7 @@ from typing import Any
 from confman_tui import __version__
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.formatting import from_iso, iso, rounded
-from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import (
     RECOVERY_STEPS,
     distributions,
@@ -74,7 +74,7 @@ def _round_document(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
 
 
 def drill_document(
-    drill: DrillEnded, cluster: Mapping[str, Any] | None = None, tier: str | None = None
+    drill: DrillResult, cluster: Mapping[str, Any] | None = None, tier: str | None = None
 ) -> dict[str, Any]:
     measured = drill.measured
     verification = measured.verification
@@ -103,7 +103,7 @@ def drill_document(
     }
 
 
-def _rolling_restart_document(drill: DrillEnded) -> dict[str, Any]:
+def _rolling_restart_document(drill: DrillResult) -> dict[str, Any]:
     count, took_s = restart_progress(drill.rounds)
     return {
         "members": drill.rounds[0].total,
@@ -114,7 +114,7 @@ def _rolling_restart_document(drill: DrillEnded) -> dict[str, Any]:
 
 
 def save_drill(
-    drill: DrillEnded, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
+    drill: DrillResult, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
 ) -> tuple[Path, ...]:
     """Write the drill's CSV and JSON files and return their paths. On an error, earlier files stay intact."""
     document = drill_document(drill, cluster, tier)
@@ -127,7 +127,7 @@ def save_drill(
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
 
 
-def with_election_records(saved: Mapping[str, Any], drill: DrillEnded) -> dict[str, Any]:
+def with_election_records(saved: Mapping[str, Any], drill: DrillResult) -> dict[str, Any]:
     """Return a drill's saved JSON with the events and explanations that its elections have in ``drill``."""
     rows = [dict(row) for row in saved["rounds"]]
     for row, round_ in zip(rows, drill.rounds, strict=True):
@@ -136,7 +136,7 @@ def with_election_records(saved: Mapping[str, Any], drill: DrillEnded) -> dict[s
     return {**saved, "rounds": rows}
 
 
-def _node_names_of(drill: DrillEnded) -> NodeNames:
+def _node_names_of(drill: DrillResult) -> NodeNames:
     return NO_NAMES if drill.load is None else NodeNames(drill.load.node_names)
 
 
@@ -155,7 +155,7 @@ def _round_fields_only_in_json(round_: DrillRound, names: NodeNames) -> dict[str
     }
 
 
-def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillEnded:
+def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillResult:
     """Read a drill. With the result of its ``load``, its verdict follows from that as it did when the drill ended."""
     try:
         document = read_json(path, "drill")
@@ -166,12 +166,12 @@ def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillEnded:
             "verification": verification_fields(verdict) if verdict is not None else None,
             "reasons": [{**reason, "code": reason["exit_code"]} for reason in document["reasons"]],
         }
-        drill = from_json({**fields, "own_findings": document.get("own_findings") or (), "load": None}, DrillEnded)
+        drill = from_json({**fields, "own_findings": document.get("own_findings") or (), "load": None}, DrillResult)
     except INVALID_DOCUMENT_ERRORS as error:
         raise SkippedFileError(f"{path} is not a drill of confman-tui") from error
     if load is None or document.get("own_findings") is None:
         return replace(drill, load=load)
-    return DrillEnded(drill.rounds, load=load, own_findings=drill.own_findings, stopped=drill.stopped)
+    return DrillResult(drill.rounds, load=load, own_findings=drill.own_findings, stopped=drill.stopped)
 
 
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:

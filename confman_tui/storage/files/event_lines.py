@@ -24,6 +24,17 @@ DROPPED_EVENTS_LINE = "EventsDropped"
 """The name of a line whose fields are only the number of events that the writer has had to drop so far."""
 _GZIP_MAGIC = b"\x1f\x8b\x08"
 _CHUNK_BYTES = 1 << 16
+_SAVED_NAMES = {
+    "DrillResult": "DrillEnded",
+    "CpuUseSampled": "GeneratorWatched",
+    "PollingModeChanged": "WatchModeChanged",
+}
+"""The events whose class has another name than in the files."""
+
+
+def saved_name(event_class: type) -> str:
+    """Return the name by which an event's line says what it is."""
+    return _SAVED_NAMES.get(event_class.__name__, event_class.__name__)
 
 
 class RawEventLine(NamedTuple):
@@ -55,7 +66,7 @@ class LineDecoder:
 
     def __init__(self, event_classes: Iterable[type], **classes_by_event: type) -> None:
         """A class decodes the event of its own name, or that of its keyword."""
-        classes_by_event |= {kind.__name__: kind for kind in event_classes}
+        classes_by_event |= {saved_name(kind): kind for kind in event_classes}
         self._decode_envelope = msgspec.json.Decoder(tuple[float, str, msgspec.Raw]).decode
         self._decoders: dict[str, Callable[..., Any]] = {
             name: msgspec.json.Decoder(kind, dec_hook=_decode_path_field).decode

@@ -17,7 +17,7 @@ from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text.encoding import decode_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.formatting import to_json as to_json
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, SeriesPoint
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 
@@ -100,7 +100,7 @@ def with_legacy_reasons_fixed(loaded: Any) -> Any:
         case ExitReason(text=text, word=saved) if saved in ("", Reason.NO_SUCCESS, Reason.DOWNTIME_OVER_LIMIT):
             word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
             return replace(loaded, word=word or Reason(one_line(text.partition(": ")[0], 40)))
-        case DrillEnded():
+        case DrillResult():
             reasons = (replace(reason, text=reason.text.removeprefix(f"{DRILL_NAME}: ")) for reason in loaded.reasons)
             return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, reasons)))
         case ScenarioResult():

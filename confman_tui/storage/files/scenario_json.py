@@ -22,7 +22,7 @@ from confman_tui.measurement.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import lower_bounds_in, values_in
-from confman_tui.results.model import DrillEnded, NodeMetrics, ReadRole, RunSeries, ScenarioResult, read_role_of
+from confman_tui.results.model import DrillResult, NodeMetrics, ReadRole, RunSeries, ScenarioResult, read_role_of
 from confman_tui.results.node_timings import node_timings_of, timings_document
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.repeats import spread_by_metric
@@ -216,7 +216,7 @@ def findings_document(findings: Iterable[Finding]) -> Any:
     return to_json([worded(finding) for finding in findings])
 
 
-def verdict_and_findings_document(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+def verdict_and_findings_document(result: ScenarioResult | DrillResult | RunSeries) -> dict[str, Any]:
     return {**verdict_document(verdict_of(result)), "findings": findings_document(findings_of(result))}
 
 

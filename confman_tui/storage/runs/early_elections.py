@@ -26,7 +26,7 @@ from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import node_display_name
 from confman_tui.results.manifest import ClusterInfo
-from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.thresholds.objective import with_machine_of
 from confman_tui.results.timeline.cluster_events import FaultCaused
 from confman_tui.results.timeline.observed_events import ClusterChanged, TimeNotObserved, WritesAcknowledged
@@ -119,7 +119,7 @@ class EarlyElections:
     def in_round(self, round_: DrillRound) -> DrillRound:
         return replace(round_, election=round_.election and self.with_events(round_.election))
 
-    def in_drill(self, drill: DrillEnded) -> DrillEnded:
+    def in_drill(self, drill: DrillResult) -> DrillResult:
         rounds = tuple(map(self.in_round, drill.rounds))
         return replace(drill, rounds=rounds, load=drill.load and self.in_result(drill.load))
 

@@ -19,7 +19,8 @@ from confman_tui.results.manifest import (
     series_run_metrics,
     with_verdict_of,
 )
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, SeriesKind
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.drill_files import read_drill
@@ -71,7 +72,7 @@ def _migrate_file(path: Path) -> None:
         try:
             for file in path.parent.glob(f"{glob.escape(stem)}[-_.]*"):
                 shutil.copy2(file, partial)
-            if result is not None and manifest.kind == "drill":
+            if result is not None and manifest.kind is RunKind.DRILL:
                 ended = _migrate_drill(partial / f"{stem}.json", result)
                 manifest = msgspec.structs.replace(manifest, metrics=with_verdict_of(manifest.metrics, ended))
             write_manifest(partial, manifest)
@@ -85,7 +86,7 @@ def _run_manifest(result: ScenarioResult) -> Manifest:
     started = result.repeats[0].started if result.repeats else result.outcome.started
     return Manifest(
         id=id_for(started, result.name, result.tier),
-        kind="drill" if result.name == DRILL_NAME else "scenario",
+        kind=RunKind.DRILL if result.name == DRILL_NAME else RunKind.SCENARIO,
         started=started,
         scenario=result.name,
         of_scenario=result.catalogue_name,
@@ -106,7 +107,7 @@ def _series_manifest(series: RunSeries) -> Manifest:
     name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
     return Manifest(
         id=id_for(started, name, series.tier),
-        kind="sweep" if sweep else "series",
+        kind=RunKind.SWEEP if sweep else RunKind.SERIES,
         started=started,
         scenario=name,
         of_scenario="" if sweep else series.scenarios[0],
@@ -119,7 +120,7 @@ def _series_manifest(series: RunSeries) -> Manifest:
     )
 
 
-def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillEnded:
+def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillResult:
     document = read_json(path, "drill")
     for row in document["rounds"]:
         found = [

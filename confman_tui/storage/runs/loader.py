@@ -9,7 +9,7 @@ from typing import TypeVar, get_args
 
 import msgspec
 
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -38,7 +38,7 @@ class OpenedRun:
 
     stored: StoredRun
     result: ScenarioResult | None = None
-    drill: DrillEnded | None = None
+    drill: DrillResult | None = None
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
     early_elections: EarlyElections = field(init=False, compare=False, repr=False)

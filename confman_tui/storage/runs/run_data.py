@@ -10,7 +10,8 @@ from confman_tui.core.errors import EXIT_INCONCLUSIVE, ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import (
@@ -36,13 +37,12 @@ class RunData:
     """The saved data of one run, as far as it could be read."""
 
     id: str
-    kind: str = "scenario"
-    """``scenario``, ``step``, ``series``, ``drill``, ``sweep`` or ``watch``."""
+    kind: RunKind = RunKind.SCENARIO
     label: str = ""
     complete: bool = True
     """False if the run was killed before its end."""
     result: ScenarioResult | None = None
-    drill: DrillEnded | None = None
+    drill: DrillResult | None = None
     series: RunSeries | None = None
     timeline: Timeline = field(default_factory=Timeline)
     """The per-second samples of throughput, latency and failures."""
@@ -67,7 +67,7 @@ class RunData:
         return self.id
 
     @property
-    def final_result(self) -> ScenarioResult | DrillEnded | RunSeries | None:
+    def final_result(self) -> ScenarioResult | DrillResult | RunSeries | None:
         """The series, drill or scenario result; None if the run was aborted."""
         return self.series or self.drill or self.result
 
@@ -86,7 +86,7 @@ def run_data_of(opened: OpenedRun, earlier: Sequence[StoredRun] = ()) -> RunData
     run = opened.stored
     manifest = run.manifest
     result, timeline = opened.result, opened.per_second_timeline()
-    events = opened.run_timeline() if timeline.rows or manifest.kind == "watch" else RunTimeline()
+    events = opened.run_timeline() if timeline.rows or manifest.kind is RunKind.WATCH else RunTimeline()
     if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
         began = result.outcome.first_request_at(result.warmup_s)
         result = replace(result, outages=events.outages(began, result.outcome.ended))
@@ -98,7 +98,7 @@ def run_data_of(opened: OpenedRun, earlier: Sequence[StoredRun] = ()) -> RunData
         if (repeat := opened.read_or_default(other.result, None)) is not None
     ]
     environment = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
-    if manifest.kind == "watch" and manifest.ended:
+    if manifest.kind is RunKind.WATCH and manifest.ended:
         events.extend_to(manifest.ended)
     return RunData(
         id=run.id,
@@ -132,7 +132,7 @@ def _problems_of(run: OpenedRun) -> Iterator[str]:
     if is_in_progress(manifest):
         yield "The run is still in progress: these are its results so far."
     yield from (one_line(problem, 300) for problem in run.problems)
-    if manifest.complete and not (run.result or run.drill or run.series or manifest.kind == "watch"):
+    if manifest.complete and not (run.result or run.drill or run.series or manifest.kind is RunKind.WATCH):
         yield "The run's folder holds no results."
 
 
@@ -140,7 +140,7 @@ def saved_verdict(manifest: Manifest) -> Verdict:
     """Return the verdict for a run without a result: a watch's own, and otherwise why there is none."""
     if not (manifest.complete or is_in_progress(manifest)):
         return ABORTED
-    if manifest.kind != "watch":
+    if manifest.kind is not RunKind.WATCH:
         why = "its files can't be read" if manifest.complete else "it is still in progress"
         return verdict_from_reasons(
             [ExitReason(EXIT_INCONCLUSIVE, f"the run has no results: {why}", Reason("no results"))]

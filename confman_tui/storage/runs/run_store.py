@@ -17,9 +17,10 @@ from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.history.finding import Finding
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, with_verdict_of
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES
-from confman_tui.results.related_runs import PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.related_runs import RelatedRuns, without_copies
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.suites import SUITE, Suite, suites_among
 from confman_tui.results.verdict import State
@@ -89,8 +90,8 @@ class StoredRun(msgspec.Struct, frozen=True):
             return []
         return [row for row in timeline.rows if not row.warmup]
 
-    def drill(self) -> DrillEnded | None:
-        path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
+    def drill(self) -> DrillResult | None:
+        path = self.path_or_none("drill.json") if self.manifest.kind is RunKind.DRILL else None
         if path is None:
             return None
         try:
@@ -100,7 +101,7 @@ class StoredRun(msgspec.Struct, frozen=True):
         return read_drill(path, load)
 
     def series(self) -> RunSeries | None:
-        if self.manifest.kind not in SERIES_KINDS:
+        if not self.manifest.kind.has_steps:
             return None
         for kind in (ending[1:] for ending in SERIES_SUFFIXES):
             if (path := self.path_or_none(kind)) is not None:
@@ -237,7 +238,7 @@ class RunStore(msgspec.Struct):
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
         """Return the runs that are the parts of a series, sweep, experiment or hunt; else none."""
-        if run.manifest.kind not in PARENT_KINDS:
+        if not run.manifest.kind.is_parent:
             return ()
         return run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
 

@@ -9,8 +9,9 @@ from typing import Any, TypeVar
 
 from confman_tui.history.finding import Finding
 from confman_tui.results.manifest import manifest_fields_of, series_run_metrics, with_verdict_of
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
+from confman_tui.results.run_kind import RunKind
 from confman_tui.settings import Settings
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.election_files import write_lost
@@ -19,7 +20,7 @@ from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.run_folder import RunFolder
 
-_Parent = TypeVar("_Parent", DrillEnded, RunSeries)
+_Parent = TypeVar("_Parent", DrillResult, RunSeries)
 
 
 @dataclass(slots=True)
@@ -44,7 +45,8 @@ class ResultWriter:
                 save_result(replace(result, files=files), self.settings, self.cluster(), folder.path)
             with reporting_errors(self.report_error):
                 folder.update(
-                    **manifest_fields_of(result), complete=folder.manifest.complete or folder.manifest.kind != "drill"
+                    **manifest_fields_of(result),
+                    complete=folder.manifest.complete or folder.manifest.kind is not RunKind.DRILL,
                 )
 
     def publish_scenario(self, result: ScenarioResult, step_stem: str = "") -> ScenarioResult:
@@ -59,7 +61,7 @@ class ResultWriter:
                 return replace(result, files=(*result.files, str(lost)))
         return result
 
-    def write_drill(self, drill: DrillEnded) -> DrillEnded:
+    def write_drill(self, drill: DrillResult) -> DrillResult:
         """Save and publish a drill, and return it with a finding for each file that could not be written."""
         return self._with_write_errors(drill, ResultWriter._write_drill)
 
@@ -81,7 +83,7 @@ class ResultWriter:
         parent = replace(parent, own_findings=(*parent.own_findings, *found))
         return write(replace(self, report_error=errors.append), parent)
 
-    def _write_drill(self, drill: DrillEnded) -> DrillEnded:
+    def _write_drill(self, drill: DrillResult) -> DrillResult:
         if folder := self._folder_unless_removed():
             with reporting_errors(self.report_error):
                 save_drill(drill, folder.path, self.settings.tier, self.cluster())

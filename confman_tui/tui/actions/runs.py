@@ -122,4 +122,4 @@ class RunActions(BaseApp):
         self.session.retry()
 
     def action_demo(self) -> None:
-        self.session.start_demo()
+        self.session.start_local_cluster()

@@ -216,8 +216,8 @@ class StreamPlot(TimePlot):
             (sample.start, sample.end, 1.0) for sample in samples if self._definition is WATCH_GRAPH
         )
         known = [
-            gap or (None if column is None else GapReason.STALL if watched and column.writes else GapReason.NO_LOAD)
-            for gap, column, watched in zip(view.request_gaps, view.requests, sampled, strict=True)
+            gap or (None if column is None else GapReason.STALL if is_sampled and column.writes else GapReason.NO_LOAD)
+            for gap, column, is_sampled in zip(view.request_gaps, view.requests, sampled, strict=True)
         ]
         gaps = reading_gaps(view.grid, [line.values for line in lines], axis.now, known)
         return Plot(title, lines=lines, log_ms=True, gaps=gaps)

@@ -7,11 +7,10 @@ from dataclasses import replace
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
-from confman_tui.results.related_runs import EXPERIMENT, HUNT
+from confman_tui.results.run_kind import RunKind
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import ResolvedSettings, Settings
-from confman_tui.settings.command_table import WATCH
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.start_options import UiOptions, common_options
@@ -29,15 +28,15 @@ def requested_run(settings: Settings) -> StoredRun:
 
 
 def recording_of(run: StoredRun) -> RecordedEvents:
-    if run.manifest.kind == EXPERIMENT:
+    if run.manifest.kind is RunKind.EXPERIMENT:
         raise UsageError(f"{run.id} is an experiment: name one of its runs, which `confman-tui runs show` lists")
-    if run.manifest.kind == HUNT:
+    if run.manifest.kind is RunKind.HUNT:
         raise UsageError(f"{run.id} is a hunt: name one of its trials, which `confman-tui runs show` lists")
     return RecordedEvents(run.path(EVENT_LOG_NAME))
 
 
 def replay_options(settings: Settings, run: StoredRun) -> UiOptions:
-    return replace(common_options(settings), read_only=run.manifest.kind == WATCH)
+    return replace(common_options(settings), read_only=run.manifest.kind is RunKind.WATCH)
 
 
 def run_replay(resolved: ResolvedSettings) -> int:

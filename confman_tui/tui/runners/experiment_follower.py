@@ -17,7 +17,7 @@ from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.verdict import verdict_from_reasons
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ShownExperiment
 from confman_tui.tui.runners.dialogs import LiveExperiment
@@ -33,9 +33,9 @@ _NOT_COUNTED = "does not count"
 class ExperimentFollower(RunnerFollower):
     compares_sides = True
 
-    def __init__(self, plan: ExperimentPlan, make_demo: MakeDemo) -> None:
+    def __init__(self, plan: ExperimentPlan, make_local_cluster: MakeLocalCluster) -> None:
         self._plan = plan
-        self._experiment_runner = ExperimentRunner(plan, make_demo, self.take)
+        self._experiment_runner = ExperimentRunner(plan, make_local_cluster, self.take)
         self._shown = _shown_so_far(self._experiment_runner.result)
         self._counted_steps: dict[int, int] = {}
         """The index of each counting sample's step, by the sample's index."""

@@ -17,7 +17,7 @@ from confman_tui.hunt.search.runner import HuntProgress, HuntRunner
 from confman_tui.presentation.page import ResultPage
 from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.settings.command_table import HUNT
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
@@ -38,9 +38,9 @@ _USUAL_TRIAL_S = 17.0
 
 
 class HuntFollower(RunnerFollower):
-    def __init__(self, plan: HuntPlan, make_demo: MakeDemo) -> None:
+    def __init__(self, plan: HuntPlan, make_local_cluster: MakeLocalCluster) -> None:
         self._plan = plan
-        self._hunt_runner = HuntRunner(plan, make_demo, self.take)
+        self._hunt_runner = HuntRunner(plan, make_local_cluster, self.take)
         self._page = page_so_far(self._hunt_runner.result)
         steps = Steps(HUNT, "trial", _COLUMNS, now(), step_s=_USUAL_TRIAL_S)
         super().__init__(plan.announcement, self._hunt_runner, RunnerStatus(HUNT, self._page.head), steps)

@@ -18,7 +18,7 @@ from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.verdict import verdict_of_reasons
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.tui.runners.app import RunnerApp
 from confman_tui.tui.runners.experiment_follower import ExperimentFollower
 from confman_tui.tui.runners.follower import RunnerFollower
@@ -28,14 +28,18 @@ from confman_tui.tui.start_options import common_options, runs_check_reads
 from confman_tui.tui.terminal.restoring import terminal_restorer
 
 
-def make_runner_app(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo, theme: str | None) -> RunnerApp:
+def make_runner_app(
+    plan: HuntPlan | ExperimentPlan, make_local_cluster: MakeLocalCluster, theme: str | None
+) -> RunnerApp:
     settings = plan.settings
     options = replace(common_options(settings), theme=theme, command=settings.command)
     if isinstance(plan, HuntPlan):
-        return RunnerApp(HuntFollower(plan, make_demo), replace(options, checks_reads=settings.check_reads != "off"))
+        return RunnerApp(
+            HuntFollower(plan, make_local_cluster), replace(options, checks_reads=settings.check_reads != "off")
+        )
     side = plan.sides["A"].settings
     options = replace(options, checks_reads=runs_check_reads(side), thresholds=side.thresholds)
-    return RunnerApp(ExperimentFollower(plan, make_demo), options)
+    return RunnerApp(ExperimentFollower(plan, make_local_cluster), options)
 
 
 def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutcome:

@@ -17,7 +17,8 @@ from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
 from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
+from confman_tui.results.related_runs import collapsed_steps, step_count_text, step_setting_text
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import Suite
 from confman_tui.results.verdict import State
 from confman_tui.tui.text import clean, fit
@@ -86,7 +87,7 @@ class RunRow:
         }
         if self.manifest is None or self.marker in words:
             return words[self.marker]
-        if self.marker is RunMarker.PASSED and self.manifest.kind not in (EXPERIMENT, HUNT):
+        if self.marker is RunMarker.PASSED and not self.manifest.kind.starts_own_clusters:
             return "passed"
         # the glyph says the state where the reason needs the room
         metrics = self.manifest.listed_metrics
@@ -157,7 +158,7 @@ def _run_name(row: RunRow, width: int) -> str:
     if row.series is not None and row.manifest.suite:
         return fit(f"· {name}", width)
     if row.series is not None and (value := step_setting_text(row.manifest, row.series)):
-        name = f"{value} {name}" if row.series.kind == "sweep" else value
+        name = f"{value} {name}" if row.series.kind is RunKind.SWEEP else value
     return fit(("· " if row.manifest.parent else "") + name, width)
 
 
@@ -307,7 +308,7 @@ def details_line(row: RunRow) -> str:
 def _setup_texts(run: Manifest) -> list[str]:
     """Return how the run was set up, without what is usual."""
     pieces: list[str] = []
-    if run.kind != "scenario":
+    if run.kind is not RunKind.SCENARIO:
         pieces.append(run.kind)
     if run.users:
         pieces.append(counted(run.users, "user"))

@@ -21,6 +21,7 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import suites_among
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_reader import EventsReader
@@ -182,7 +183,7 @@ def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop
     except ResultsError as error:
         return GraphData(problem=f"no graphs: {error}")
     manifest = stored.manifest
-    if manifest.kind == "watch" and (view := history.timeline.watched.view) is not None:
+    if manifest.kind is RunKind.WATCH and (view := history.timeline.watched.view) is not None:
         span = (history.timeline.watched.started_at or manifest.started, max(manifest.ended or 0.0, view.at))
         history.timeline.extend_to(span[1])
     if result is not None:

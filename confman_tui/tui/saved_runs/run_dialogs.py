@@ -27,6 +27,7 @@ from confman_tui.hunt.page import hunt_page
 from confman_tui.hunt.result import HuntResult
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.storage.runs.loader import OpenedRun
@@ -99,7 +100,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         self.graph_data: GraphData | None = None
         self._stop = Stop()
         self._timeline = ClusterTimeline(
-            self._window, renderer, lanes=Lanes(writes=manifest.kind != "watch"), id="kept-timeline"
+            self._window, renderer, lanes=Lanes(writes=manifest.kind is not RunKind.WATCH), id="kept-timeline"
         )
         self._timeline.display = False
 

@@ -16,7 +16,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.printing import event_text
-from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import events
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -130,7 +130,7 @@ def _run_titles(event: events.Event) -> Titles:
             return _verdict_titles(name, result) if verdict_of(result).exit_code else (f"{name} ended",)
         case events.ScenarioEnded(result):
             return _verdict_titles(result.name, result)
-        case DrillEnded():
+        case DrillResult():
             return _verdict_titles("drill", event)
         case events.SeriesEnded(series):
             return _verdict_titles("capacity" if series.capacity else "series", series)
@@ -150,7 +150,7 @@ def _run_titles(event: events.Event) -> Titles:
             return ()
 
 
-def _verdict_titles(name: str, result: ScenarioResult | DrillEnded | RunSeries) -> Titles:
+def _verdict_titles(name: str, result: ScenarioResult | DrillResult | RunSeries) -> Titles:
     state = label_of(verdict_of(result).state)
     return f"{name} {state}", state
 

@@ -46,5 +46,5 @@ def _goes_on(line: LogLine, state: UiState) -> bool:
     if node is None or (node.since or 0.0) > line.at + _SAME_CHANGE_S:
         return False
     if fact.kind is FactKind.NODE_WRONG:
-        return node.state in (NodeState.NOT_CONFMAN, NodeState.WRONG)
+        return node.state in (NodeState.UNKNOWN_SYSTEM, NodeState.WRONG)
     return node.state is _STATE_BY_FACT.get(fact.kind)

@@ -16,7 +16,7 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import unread_logs_text
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
+from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_of
@@ -24,9 +24,9 @@ from confman_tui.session.events import (
     ConfigurationChanged,
     NoticeGiven,
     Phase,
+    PollingModeChanged,
     ProgressMade,
     RunDeferred,
-    WatchModeChanged,
 )
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import Scenario
@@ -111,7 +111,7 @@ class UiState:
     """The names that this program gave its own nodes, which are known before their health."""
     names: NodeNames = NO_NAMES
     """Display names by node."""
-    polling_mode: WatchModeChanged | None = None
+    polling_mode: PollingModeChanged | None = None
     event_loop_lag_s: float = 0.0
     progress: ProgressMade | None = None
     running_scenario: str | None = None
@@ -142,7 +142,7 @@ class UiState:
     elections_dropped: int = 0
     ongoing_election: Election | None = None
     drill_rounds: tuple[DrillRound, ...] = ()
-    drill_ended: DrillEnded | None = None
+    drill_ended: DrillResult | None = None
     """The last drill's verdict; None while one runs."""
     batch: Batch = field(default_factory=Batch)
     last_result: ScenarioResult | None = None
@@ -330,7 +330,7 @@ class UiState:
         return name == DRILL_SCENARIO.name and self.drill_ended is None and self.busy
 
     @property
-    def last_drill(self) -> DrillEnded | None:
+    def last_drill(self) -> DrillResult | None:
         """The drill's result if the most recent run was a drill, else None."""
         return (
             self.drill_ended if self.last_result is not None and self.last_result.name == DRILL_SCENARIO.name else None

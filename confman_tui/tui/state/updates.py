@@ -26,9 +26,10 @@ from confman_tui.session.events import (
     ClusterChanged,
     ClusterRestarted,
     ConfigurationChanged,
+    CpuUseSampled,
     DeferredRunDropped,
     DowntimeDiagnosed,
-    DrillEnded,
+    DrillResult,
     DrillRoundEnded,
     ElectionAdvanced,
     ElectionEventsAdded,
@@ -36,7 +37,6 @@ from confman_tui.session.events import (
     Event,
     FaultCaused,
     GeneratorLimitReached,
-    GeneratorWatched,
     HealthChanged,
     LateWritesFound,
     LeftoversFound,
@@ -47,6 +47,7 @@ from confman_tui.session.events import (
     NoticeGiven,
     Phase,
     PhaseChanged,
+    PollingModeChanged,
     ProgressMade,
     RateChanged,
     RegistersRead,
@@ -61,7 +62,6 @@ from confman_tui.session.events import (
     ThresholdsChanged,
     UnsavedLinesRead,
     UsersChanged,
-    WatchModeChanged,
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
@@ -178,7 +178,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
         _record_acknowledged_writes(state, event)
     elif isinstance(event, ProgressMade):
         state.progress = event
-    elif isinstance(event, WatchModeChanged):
+    elif isinstance(event, PollingModeChanged):
         state.polling_mode = event
     elif isinstance(event, NodesSampled):
         state.node_usage = {usage.node: usage for usage in event.usage}
@@ -190,7 +190,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, StreamsSampled | MetricsScraped):
         pass  # the history keeps it
-    elif isinstance(event, GeneratorWatched):
+    elif isinstance(event, CpuUseSampled):
         state.generator_sample = event.sample
     elif isinstance(event, ThresholdsChanged) and not event.broken:
         _apply_run_event(state, event)
@@ -264,7 +264,7 @@ def _apply_result_event(state: UiState, event: Event) -> None:
             before = state.drill_rounds if state.drill_ended is None else ()
             state.drill_rounds = (*before, ended)
             state.drill_ended = None
-        case DrillEnded():
+        case DrillResult():
             state.drill_rounds = event.rounds
             state.drill_ended = replace(event, load=event.load or state.drill_row.result)
             state.drill_row.verdict = verdict_of(state.drill_ended)

@@ -12,7 +12,7 @@ from confman_tui.core.errors import EXIT_OK, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline
 from confman_tui.presentation.page import Headline, HeadlineTopic
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
@@ -92,7 +92,7 @@ def _run_parts(result: ScenarioResult, name: str, theme: ThemeStyles) -> list[Pa
     return _parts_with_lost_writes(head, name, theme)
 
 
-def _drill_parts(drill: DrillEnded, name: str, theme: ThemeStyles) -> list[Part]:
+def _drill_parts(drill: DrillResult, name: str, theme: ThemeStyles) -> list[Part]:
     head = _without_numbers_of_the_row(_headline(lambda: headline_of(drill), drill))
     verdict, rounds, *others = _parts_with_lost_writes(head, name, theme)
     return [verdict, replace(rounds, rank=HeadlineTopic.CAPACITY), *others]

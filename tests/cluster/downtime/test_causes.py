@@ -13,7 +13,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import findings_of
-from confman_tui.results.model import DrillEnded
+from confman_tui.results.model import DrillResult
 from confman_tui.results.timeline.incidents import cluster_incidents
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import finding_text
@@ -148,5 +148,5 @@ def test_a_fault_that_is_cut_short_gets_the_true_reason():
 @pytest.mark.parametrize(("leaders", "found"), [((), True), ([(10.4, None), (20.5, "b")], False)])
 def test_a_drill_explains_the_downtime_that_no_election_does(leaders, found):
     load = result_samples.result(outages=(Outage(START, 11.0, 0.1, reason=reason_of(TIMED_OUT, leaders)),))
-    drill = DrillEnded((), load=load)
+    drill = DrillResult((), load=load)
     assert any(TOO_SLOW in finding_text(finding) for finding in findings_of(drill)) is found

@@ -9,7 +9,8 @@ from confman_tui.core.errors import EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.renderers.junit import render_junit
-from confman_tui.results.model import DrillEnded, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import DrillResult, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.runs.run_data import RunData
 from tests.support.report_runs import HOSTILE
 from tests.support.result_samples import result, user_series
@@ -68,10 +69,10 @@ def test_texts_stay_texts():
 
 def test_drills_series_and_runs_that_were_cut_off():
     reasons = (ExitReason(EXIT_UNAVAILABLE, "round 1: 7.2 s write downtime"),)
-    drill = DrillEnded((), Verification(acknowledged=9, checked=9), "broken", reasons, (BROKEN,))
+    drill = DrillResult((), Verification(acknowledged=9, checked=9), "broken", reasons, (BROKEN,))
     found = cases(
-        RunData("drill", kind="drill", drill=drill, result=result()),
-        RunData("series", kind="series", series=user_series({1: 100, 10: 400})),
+        RunData("drill", kind=RunKind.DRILL, drill=drill, result=result()),
+        RunData("series", kind=RunKind.SERIES, series=user_series({1: 100, 10: 400})),
         RunData("cut", complete=False),
     )
     assert [case[2] for case in found] == ["failure", "failure", "passed", "skipped", "skipped", "error"]

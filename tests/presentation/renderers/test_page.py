@@ -11,6 +11,7 @@ import pytest
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.results.model import SeriesKind, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import repeated, result, sweep, user_series
@@ -128,9 +129,9 @@ def test_text_can_not_end_a_script_element():
         RunData("nothing", complete=False),
         RunData("figures", result=result(verification=None, elections=())),
         RunData("repeats", result=repeated([300, 310, 290])),
-        RunData("users", kind="series", series=user_series({1: 100, 10: 400, 50: 420})),
-        RunData("sweep", kind="sweep", series=sweep()),
-        RunData("empty", kind="series", series=user_series({})),
+        RunData("users", kind=RunKind.SERIES, series=user_series({1: 100, 10: 400, 50: 420})),
+        RunData("sweep", kind=RunKind.SWEEP, series=sweep()),
+        RunData("empty", kind=RunKind.SERIES, series=user_series({})),
     ],
     ids=lambda data: data.id,
 )

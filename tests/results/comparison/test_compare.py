@@ -14,6 +14,7 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
 from confman_tui.results.comparison.text import summary_line
 from confman_tui.results.manifest import ClusterInfo, MonitoringInfo
+from confman_tui.results.run_kind import RunKind
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support.compared_runs import MACHINE, in_turn, keep, keep_drill, result_of_seed, rounds_of
@@ -252,7 +253,7 @@ def test_the_rounds_of_two_drills_show_only_a_large_change(tmp_path):
 
 def test_runs_that_can_not_be_compared(tmp_path):
     run, drill = keep(tmp_path, "run", result_of_seed(1)), keep_drill(tmp_path, "drill", rounds_of(1))
-    series = StoredRun(msgspec.structs.replace(run.manifest, id="series", kind="series"), tmp_path)
+    series = StoredRun(msgspec.structs.replace(run.manifest, id="series", kind=RunKind.SERIES), tmp_path)
     for old, new, said in (
         ([run], [drill], "drill is a drill and run a run of a scenario: they have no metrics in common"),
         ([run], [run], "run is on both sides"),

@@ -8,6 +8,7 @@ from confman_tui.presentation.tables.comparison_notes import brief_notes
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
 from confman_tui.results.manifest import ClusterInfo
+from confman_tui.results.run_kind import RunKind
 from tests.support.compared_runs import keep, manifest, result_of_seed
 from tests.support.result_samples import NODES, START
 
@@ -44,8 +45,8 @@ def test_confman_is_cold_under_a_minute_of_load_and_half_of_the_other_sides(old_
         pytest.param(run_on_nodes(-500, None), 0, id="such a session before the start"),
         pytest.param(run_on_nodes(-500, -600), 0, id="before a restart"),
         pytest.param(run_on_nodes(200, 0), 0, id="a later run"),
-        pytest.param(run_on_nodes(10, 0, kind="series"), 0, id="a series, whose steps count"),
-        pytest.param(run_on_nodes(10, 0, kind="watch"), 0, id="a watch"),
+        pytest.param(run_on_nodes(10, 0, kind=RunKind.SERIES), 0, id="a series, whose steps count"),
+        pytest.param(run_on_nodes(10, 0, kind=RunKind.WATCH), 0, id="a watch"),
         pytest.param(run_on_nodes(10, 0, complete=False), 0, id="aborted"),
         pytest.param(run_on_nodes(10, 0, warmup_s=60.0, ended=START + 13), 3, id="stopped in its warm-up"),
     ],

@@ -6,6 +6,7 @@ import pytest
 
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.comparison.pooling import pool_runs
+from confman_tui.results.run_kind import RunKind
 from tests.support.compared_runs import manifest, result_of_seed, rounds_of
 from tests.support.result_samples import drill_of
 
@@ -13,7 +14,7 @@ from tests.support.result_samples import drill_of
 def saved_run(name, kind, verification):
     return SimpleNamespace(
         id=name,
-        manifest=manifest(name, kind=kind),
+        manifest=manifest(name, kind=RunKind(kind)),
         result=lambda: result_of_seed(1, verification=verification),
         drill=lambda: drill_of(rounds_of(1), verification),
     )

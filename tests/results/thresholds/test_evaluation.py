@@ -13,7 +13,7 @@ from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.measurement.histogram import LatencyCounts, decode_buckets, encode
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.model import DrillEnded, ThresholdState
+from confman_tui.results.model import DrillResult, ThresholdState
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.thresholds import evaluation
 from confman_tui.results.thresholds.bounds import as_lower_bound, check_value
@@ -285,7 +285,7 @@ def test_text_of_a_damaged_file_is_one_line():
 def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     thresholds = tuple(map(judged, ("unavailable.max<1s", "lost.count==0")))
     load = replace(RESULT, name="drill", thresholds=thresholds, reads_verdict=None)
-    ended = DrillEnded((), load=load)
+    ended = DrillResult((), load=load)
     assert verdict_of(ended).exit_code == 9
     assert drill_document(ended)["verdict"].endswith("; 1 of 2 thresholds failed")
     assert "Thresholds ✖ unavailable.max<1s failed at 1.62 s ✔ lost.count==0 0" in unwrapped(in_pipe(ended))

@@ -11,6 +11,7 @@ import msgspec
 import pytest
 
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.run_kind import RunKind
 from confman_tui.session.event_log import event_file
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.event_file import EventsWriter
@@ -231,7 +232,7 @@ def test_a_file_that_can_not_be_created_is_reported(tmp_path):
 def test_dropped_events_are_reported_by_the_run_and_by_its_replay(tmp_path, monkeypatch, limit, warning):
     monkeypatch.setattr(event_file, "MAX_QUEUED_EVENTS", limit)
     monkeypatch.setattr(event_file, "FLUSH_INTERVAL_S", 60.0)
-    folder = RunFolder(tmp_path, Manifest(id="run", kind="scenario", started=0.0))
+    folder = RunFolder(tmp_path, Manifest(id="run", kind=RunKind.SCENARIO, started=0.0))
     recording = Recording(folder, 0.0, (), pytest.fail)
     for number in range(5):
         recording.write(*notice(number))

@@ -12,7 +12,7 @@ import psutil
 import pytest
 
 from confman_tui.faults.local_nodes import bridged_nodes, local_nodes, processes_of
-from confman_tui.session.events import Event, GeneratorWatched
+from confman_tui.session.events import CpuUseSampled, Event
 from confman_tui.session.monitors import cpu_monitor
 from confman_tui.session.monitors.cpu_monitor import MIN_NODE_SEARCH_INTERVAL_S, CpuMeter, GeneratorMonitor
 from tests.support.simulation.loop import simulated_now
@@ -57,7 +57,7 @@ class Ahead:
 
 
 def meter(*nodes, own_pids=None, clock=time.monotonic):
-    return CpuMeter(nodes, demo_pids=own_pids, responding=lambda: nodes, monotonic=clock)
+    return CpuMeter(nodes, local_cluster_pids=own_pids, responding=lambda: nodes, monotonic=clock)
 
 
 TICKS_S = 0.05
@@ -190,7 +190,7 @@ async def watched(watch, events, count):
     async with asyncio.timeout(DEADLINE_S):
         while len(events) < count:  # noqa: ASYNC110 (the sink is a plain list)
             await asyncio.sleep(0.01)
-    return [event for event in events if isinstance(event, GeneratorWatched)]
+    return [event for event in events if isinstance(event, CpuUseSampled)]
 
 
 @pytest.mark.usefixtures("simulation")
@@ -248,7 +248,7 @@ async def test_the_nodes_processes_are_found_before_a_run_begins(monkeypatch):
     answering = []
     with child(LISTEN, "0", "idle") as (_, port):
         node = f"http://127.0.0.1:{port}"
-        measure = CpuMeter([node], demo_pids=None, responding=lambda: answering)
+        measure = CpuMeter([node], local_cluster_pids=None, responding=lambda: answering)
         watch = GeneratorMonitor(measure, lambda: 0.0, lambda event: None)
         watch.start()
         try:

@@ -6,7 +6,7 @@ from confman_tui.core import errors
 from confman_tui.history.finding import Finding
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.verdict import State, verdict_of
-from confman_tui.session.events import DrillEnded
+from confman_tui.session.events import DrillResult
 from confman_tui.wording.verdicts import drill_sentence
 from tests.support import result_samples
 
@@ -25,6 +25,6 @@ def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
     bound = GeneratorBound(4, "event-loop lag up to 45 ms", "fewer users")
     own = (Finding.of_reason(code, errors.Reason.HALTED, "something"),) if code else ()
     load = result_samples.result(verification=None, generator_bound=bound, strict=strict)
-    drill = DrillEnded((), load=load, own_findings=own)
+    drill = DrillResult((), load=load, own_findings=own)
     assert (verdict_of(drill).exit_code, verdict_of(drill).state) == (expected, state)
     assert "; limited by this machine: event-loop lag up to 45 ms" in drill_sentence(drill)

@@ -44,10 +44,10 @@ def test_another_cluster_than_the_demos_needs_more():
 
 def test_random_faults_fit_the_run_and_are_shown_with_their_seed():
     settings = resolve("bench", {**HEADLESS, "faults": "random:3", "seed": "7"}, {}).settings
-    drawn = faults_of_run(settings, node_count=3, demo=True, ends_s=15.0)
-    assert drawn == faults_of_run(settings, node_count=3, demo=True, ends_s=15.0)
+    drawn = faults_of_run(settings, node_count=3, is_local_cluster=True, ends_s=15.0)
+    assert drawn == faults_of_run(settings, node_count=3, is_local_cluster=True, ends_s=15.0)
     assert len(drawn) == 3
     assert schedule_text(settings, drawn) == (
         f"faults of this run: {format_schedule(drawn)} (--faults random:3 --seed 7)"
     )
-    assert faults_of_run(settings, node_count=3, demo=True, ends_s=None) == ()
+    assert faults_of_run(settings, node_count=3, is_local_cluster=True, ends_s=None) == ()

@@ -8,7 +8,7 @@ import pytest
 from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.core.errors import EXIT_SAVE_FAILED
 from confman_tui.load.engine import EngineClosedError
 from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
@@ -39,7 +39,7 @@ async def opened(home, *flags):
     """A session on a cluster that behaves, closed at the end."""
     recorded = RecordedEvents()
     with LyingCluster(lambda *_: None) as cluster:
-        session = Session(settings_for(cluster.nodes, home, *flags), recorded, make_demo)
+        session = Session(settings_for(cluster.nodes, home, *flags), recorded, make_local_cluster)
         try:
             await open_cluster(session)
             yield session, recorded

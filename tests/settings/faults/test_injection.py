@@ -78,7 +78,7 @@ def test_what_is_possible_by_which_means():
     assert [local.injects_by_command, local.why_unsupported(PAUSE), local.why_unsupported(RESTART)] == [False, "", ""]
     assert "--isolate-cmd" in local.why_unsupported(ISOLATE)
     assert "--allow-faults" in of(restart_cmd="run {port}").why_unsupported(KILL)
-    assert not any(map(FaultInjectionMethods(demo=True).why_unsupported, FaultKind))
+    assert not any(map(FaultInjectionMethods(is_local_cluster=True).why_unsupported, FaultKind))
 
 
 def test_the_demo_of_etcd_refuses_by_name_what_a_byte_stream_cannot_imitate():

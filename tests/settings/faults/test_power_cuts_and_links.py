@@ -10,7 +10,7 @@ from confman_tui.settings.faults.random_schedule import random_schedule
 from confman_tui.settings.faults.schedule import ScheduleError, format_schedule, parse, parse_faults_option
 from confman_tui.settings.faults.schedule_check import check
 
-LAUNCHED = FaultInjectionMethods(demo=True, relays_messages=False)
+LAUNCHED = FaultInjectionMethods(is_local_cluster=True, relays_messages=False)
 OWN = FaultInjectionMethods(signals=True)
 
 

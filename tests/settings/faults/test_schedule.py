@@ -61,7 +61,7 @@ def test_the_schedule_of_the_manual():
     schedule = parse(text)
     assert isinstance(schedule, tuple)
     assert format_schedule(schedule) == text
-    check(schedule, FaultInjectionMethods(demo=True), nodes=3, ends_s=60)
+    check(schedule, FaultInjectionMethods(is_local_cluster=True), nodes=3, ends_s=60)
     assert parse("Lose 20 % to LEADER @ 1m for 500ms") == (FaultStep("lose", "leader", 60.0, 0.5, 0.2),)
     assert parse("revive all @9;kill leader@2") == (
         FaultStep("kill", "leader", 2.0),
@@ -179,10 +179,10 @@ def test_random_faults_can_always_be_done_and_repeated(count, seed, demo, restar
 
 
 def test_a_seed_means_the_same_in_every_version():
-    drawn = format_schedule(random_schedule(3, 7, 60.0, 3, FaultInjectionMethods(demo=True)))
+    drawn = format_schedule(random_schedule(3, 7, 60.0, 3, FaultInjectionMethods(is_local_cluster=True)))
     assert drawn == DRAWN
     with pytest.raises(ScheduleError, match="random:61 needs a run of at least 61 s"):
-        random_schedule(61, 7, 60.0, 3, FaultInjectionMethods(demo=True))
+        random_schedule(61, 7, 60.0, 3, FaultInjectionMethods(is_local_cluster=True))
 
 
 DRAWN = "isolate leader @5.6s for 4.4s; mute leader @21.4s for 7s; pause leader @41.5s for 4.5s"

@@ -9,7 +9,7 @@ from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectio
 from confman_tui.settings.faults.schedule import ScheduleError, format_schedule, parse
 from confman_tui.settings.faults.schedule_check import check
 
-DEMO = FaultInjectionMethods(demo=True)
+DEMO = FaultInjectionMethods(is_local_cluster=True)
 BY_COMMAND = FaultInjectionMethods(commands=dict.fromkeys(FAULT_CMD_KINDS, "do {fault} {port}"))
 WORDS = ("; kill leader after", "; revive step:1 after", "; end after", "until", "for", "or", "+", ";")
 WORDS += ("election", "undo", "effect", "step:2", "5 writes", "2s", "@1s")
@@ -70,7 +70,7 @@ def test_a_quorum_that_is_lost_for_good_needs_a_revive_or_no_guard():
     with pytest.raises(ScheduleError, match="never undone"):
         check(parse(schedule), DEMO, nodes=3, ends_s=None)
     check(parse(f"{schedule}; revive step:1 after 1s"), DEMO, nodes=3, ends_s=None)
-    check(parse(schedule), FaultInjectionMethods(demo=True, guards_quorum=False), nodes=3, ends_s=None)
+    check(parse(schedule), FaultInjectionMethods(is_local_cluster=True, guards_quorum=False), nodes=3, ends_s=None)
 
 
 def test_the_commands_to_confirm_name_their_steps():

@@ -13,6 +13,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.machine.processes import identity_of
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER, RunFolder
@@ -101,8 +102,8 @@ def test_repeats_belong_together_and_steps_to_their_series(tmp_path):
     first = kept(tmp_path, 0)
     repeats = [kept(tmp_path, 1 + number, group=first.id, repeat=2 + number, repeats=3) for number in range(2)]
     first.update(group=first.id, repeats=3)
-    series = kept(tmp_path, 5, kind="series", scenario="write-10u-users")
-    steps = [kept(tmp_path, 6 + number, kind="step", parent=series.id, users=10 + number) for number in range(2)]
+    series = kept(tmp_path, 5, kind=RunKind.SERIES, scenario="write-10u-users")
+    steps = [kept(tmp_path, 6 + number, kind=RunKind.STEP, parent=series.id, users=10 + number) for number in range(2)]
     store = RunStore(tmp_path)
     together = [one.id for one in store.repeats(store.find(repeats[1].id))]
     assert together == [first.id, *(one.id for one in repeats)]
@@ -113,12 +114,12 @@ def test_repeats_belong_together_and_steps_to_their_series(tmp_path):
 
 
 def test_all_but_the_newest_go_and_steps_with_their_series(tmp_path):
-    old_series = kept(tmp_path, 0, kind="series", scenario="old")
-    kept(tmp_path, 1, kind="step", parent=old_series.id)
+    old_series = kept(tmp_path, 0, kind=RunKind.SERIES, scenario="old")
+    kept(tmp_path, 1, kind=RunKind.STEP, parent=old_series.id)
     kept(tmp_path, 2)
-    series = kept(tmp_path, 3, kind="series", scenario="new")
-    step = kept(tmp_path, 4, kind="step", parent=series.id)
-    orphan = kept(tmp_path, 5, kind="step", parent="gone")
+    series = kept(tmp_path, 3, kind=RunKind.SERIES, scenario="new")
+    step = kept(tmp_path, 4, kind=RunKind.STEP, parent=series.id)
+    orphan = kept(tmp_path, 5, kind=RunKind.STEP, parent="gone")
     store = RunStore(tmp_path)
     assert len(store.prunable(2)) == 3
     assert len(store.prune(2)) == 3

@@ -13,6 +13,7 @@ from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold
 from confman_tui.results.verdict import State, verdict_of
@@ -52,15 +53,15 @@ def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path, monkeypatch):
 
 
 def test_a_failed_step_is_not_hidden_in_a_series_that_does_not_say_so(tmp_path):
-    series = kept(tmp_path, 0, kind="series", complete=False, metrics=ManifestMetrics())
+    series = kept(tmp_path, 0, kind=RunKind.SERIES, complete=False, metrics=ManifestMetrics())
     lost = ManifestMetrics(state="failed", exit_code=5, reasons=("1 write lost",))
-    step = kept(tmp_path, 1, kind="step", parent=series.id, metrics=lost)
+    step = kept(tmp_path, 1, kind=RunKind.STEP, parent=series.id, metrics=lost)
     assert said(tmp_path, "runs").splitlines()[1].split()[0] == step.id
 
 
 def test_a_failed_threshold_in_an_ordinary_series_stays_a_failure(tmp_path):
-    series = kept(tmp_path, 0, kind="series")
-    step = kept(tmp_path, 1, kind="step", parent=series.id, metrics=ManifestMetrics(state="failed", exit_code=9))
+    series = kept(tmp_path, 0, kind=RunKind.SERIES)
+    step = kept(tmp_path, 1, kind=RunKind.STEP, parent=series.id, metrics=ManifestMetrics(state="failed", exit_code=9))
     assert RunStore(tmp_path).find(step.id).manifest.metrics.state == "failed"
 
 

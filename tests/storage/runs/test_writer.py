@@ -4,6 +4,7 @@ import shutil
 
 from confman_tui.history.write_verdict import Breach, BrokenKey
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.tree import with_run
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
@@ -12,8 +13,8 @@ from tests.support import result_samples
 from tests.support.kept_runs import manifest
 
 
-def writer_for(tmp_path, errors, kind="sweep"):
-    folder = RunFolder(tmp_path, manifest(0, kind=kind))
+def writer_for(tmp_path, errors, kind=RunKind.SWEEP):
+    folder = RunFolder(tmp_path, manifest(0, kind=RunKind(kind)))
     return ResultWriter(result_samples.settings_for(tmp_path), lambda: result_samples.CLUSTER, errors.append, folder)
 
 

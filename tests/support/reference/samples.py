@@ -53,7 +53,8 @@ from confman_tui.results.comparison.model import ComparisonVerdict, MetricCompar
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
+from confman_tui.results.model import DrillResult, ScenarioResult, SeriesKind
+from confman_tui.results.run_kind import RunKind
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
@@ -165,7 +166,7 @@ def _results(folder: Path) -> Samples:
     result = full(ScenarioResult, name="write-10u", tier="small")
     result = replace(result, repeats=tuple(replace(result.repeats[0], stopped_early=False) for _ in range(2)))
     save_result(replace(result, parts=(result,)), settings, cluster)
-    save_drill(full(DrillEnded), folder, "small", cluster)
+    save_drill(full(DrillResult), folder, "small", cluster)
     trials = (Trial(100, TrialOutcome.SUSTAINED), Trial(200, TrialOutcome.OVERLOADED))
     search = user_series({100: 100, 200: 150}, kind=SeriesKind.CAPACITY, capacity=full(Capacity, trials=trials))
     series = (user_series({1: 100, 10: 900, 50: 1000, 100: 1010}), sweep(), search)
@@ -189,11 +190,11 @@ def _saved_runs(folder: Path) -> Samples:
     experiment = experiment_of(
         drifting_pairs(6), reasons={"A1": reasons}, troubles=reasons, fingerprints=("a", "b"), **more
     )
-    saved = StoredRun(full(Manifest, kind="experiment"), keep_experiment(folder / "ab", experiment))
+    saved = StoredRun(full(Manifest, kind=RunKind.EXPERIMENT), keep_experiment(folder / "ab", experiment))
     yield "runs show", json.loads(run_details_json(saved))
     trial = full(HuntTrial, number=1, why_not_counted="")
     write_json(folder / "ab" / "hunt.json", hunt_document(HuntResult(full(Hunt, format_version=1, trials=(trial,)))))
-    yield "runs show", json.loads(run_details_json(StoredRun(full(Manifest, kind="hunt"), folder / "ab")))
+    yield "runs show", json.loads(run_details_json(StoredRun(full(Manifest, kind=RunKind.HUNT), folder / "ab")))
     yield "runs show", {"elections": [election_document(full(Election))]}
     yield "runs show", {"open_election": election_document(full(Election))}
     yield "runs show", {"outages": [outage_document(full(Outage), NO_NAMES)]}
@@ -205,7 +206,9 @@ def _saved_runs(folder: Path) -> Samples:
     listed = json.loads(list_runs(store, replace(settings_for(folder), json=True, scenario_names=())))
     yield "runs", {**listed, "runs": [to_json(full(Manifest))]}
     for kind, where in (("scenario", damaged), ("scenario", folder), ("drill", folder), ("sweep", folder)):
-        manifest = full(Manifest, kind=kind, tier="small", scenario="write-10u" if kind == "scenario" else kind)
+        manifest = full(
+            Manifest, kind=RunKind(kind), tier="small", scenario="write-10u" if kind == "scenario" else kind
+        )
         yield "runs show", json.loads(run_details_json(StoredRun(manifest, where)))
 
 

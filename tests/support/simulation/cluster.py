@@ -46,7 +46,7 @@ class _Servers(Whole):
 
 
 class SimulatedCluster(ClusterModel):
-    """A `DemoControl`; use it as ``async with``. ``rule`` may lie about each write (see `PutRule`)."""
+    """A `LocalClusterControl`; use it as ``async with``. ``rule`` may lie about each write (see `PutRule`)."""
 
     urls = NODES
     marks = ()
@@ -118,7 +118,7 @@ class SimulatedCluster(ClusterModel):
     def _listener(self, node):
         return asyncio.get_running_loop().listeners[urlsplit(node).port]
 
-    # -- the rest of `DemoControl`
+    # -- the rest of `LocalClusterControl`
 
     @property
     def ended(self):

@@ -14,7 +14,7 @@ from tests.support.simulation.session import simulated_session
 def simulate_the_tui(monkeypatch, cluster):
     """Give Textual's timers the simulated time, and do at once what the TUI does on threads."""
 
-    def session_for(settings, emit, make_demo, **options):
+    def session_for(settings, emit, make_local_cluster, **options):
         return simulated_session(settings, emit, cluster, **options)
 
     monkeypatch.setattr(textual._time, "get_time", asyncio.get_running_loop().time)

@@ -13,7 +13,7 @@ from confman_tui.load.context import RunContext
 from confman_tui.load.engine import Engine
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.metrics.standstills import StandstillWatch
+from confman_tui.load.metrics.standstills import StandstillDetector
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
@@ -114,7 +114,7 @@ class _Run:
         self._recorder = Recorder(self.began, simulated_now, plan.warmup_s)
         self._totals = RunTotals(self.began, plan.warmup_s)
         self._seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
-        self._standstills = StandstillWatch(self.began)
+        self._standstills = StandstillDetector(self.began)
         self._random = random.Random(0)
         self._stop_requested = asyncio.Event()
         self._rate_changed = asyncio.Event()

@@ -32,7 +32,7 @@ from tests.support.operations import register_read, register_write
 from tests.support.simulation.model import NODES, ClusterModel
 
 STEP = 0.01
-DEMO = FaultInjectionMethods(demo=True)
+DEMO = FaultInjectionMethods(is_local_cluster=True)
 
 
 class SimulatedHost(ClusterModel):

@@ -100,7 +100,7 @@ async def run_command(line, cluster, recorded=None):
     the test's folder. ``recorded`` gets its events."""
     recorded = recorded or RecordedEvents()
 
-    async def run_task(settings, make_demo, task, printer):
+    async def run_task(settings, make_local_cluster, task, printer):
         def emit(event):
             printer(event)
             recorded(event)

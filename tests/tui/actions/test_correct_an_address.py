@@ -54,7 +54,7 @@ async def test_bad_input_is_kept_and_escape_changes_nothing(tmp_path):
         assert screen.app.screen.query_one(Input).value == "a:0"
         await screen.press("escape", "d")
         assert screen.app.requested_stage is None
-        assert screen.asked("start_demo")
+        assert screen.asked("start_local_cluster")
 
 
 async def test_a_password_in_an_address_is_hidden_and_refused(tmp_path):

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -36,7 +36,7 @@ async def shows(board, text):
 @asynccontextmanager
 async def runner_screen(plan, size=(120, 40)):
     """The app of a runner that is not started: the test reports its progress and emits its events."""
-    app = make_runner_app(plan, make_demo, None)
+    app = make_runner_app(plan, make_local_cluster, None)
     app.session = FakeSession()
     draw_in_process(app.renderer)
     async with app.run_test(size=size) as pilot:
@@ -136,7 +136,7 @@ async def test_events_during_a_sample_cause_no_drawing_of_their_own():
 @asynccontextmanager
 async def after_a_hunt(folder, before=None):
     hunt = hunts.found_and_shrunk().hunt
-    follower = HuntFollower(hunts.plan_of(HUNT_FLAGS), make_demo)
+    follower = HuntFollower(hunts.plan_of(HUNT_FLAGS), make_local_cluster)
     for number in (1, 2):
         begin_trial(follower, hunt, number)
         end_trial(follower, hunt, number)

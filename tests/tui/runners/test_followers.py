@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from confman_tui.cli import make_demo
+from confman_tui.cli import make_local_cluster
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.tui.runners.experiment_follower import ExperimentFollower
 from confman_tui.tui.runners.follower import STEPS_WITH_GRAPHS
@@ -14,7 +14,7 @@ from tests.support.runner_steps import begin_sample, begin_trial, end_trial, tak
 
 
 def hunt_follower(hunt, running, flags=""):
-    follower = HuntFollower(hunts.plan_of(f"--demo --lose-unsynced=no {flags}"), make_demo)
+    follower = HuntFollower(hunts.plan_of(f"--demo --lose-unsynced=no {flags}"), make_local_cluster)
     for number in range(1, running):
         begin_trial(follower, hunt, number)
         end_trial(follower, hunt, number)
@@ -23,7 +23,7 @@ def hunt_follower(hunt, running, flags=""):
 
 
 def experiment_follower(experiment, finished):
-    follower = ExperimentFollower(experiments.plan_of("--demo --vary demo-rtt=0,20ms"), make_demo)
+    follower = ExperimentFollower(experiments.plan_of("--demo --vary demo-rtt=0,20ms"), make_local_cluster)
     take_samples(follower, experiment, finished)
     return follower
 

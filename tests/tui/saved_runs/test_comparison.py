@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.session.events import DrillEnded
+from confman_tui.session.events import DrillResult
 from confman_tui.tui.saved_runs.comparison import ComparisonDialog
 from confman_tui.tui.saved_runs.history_screen import HistoryScreen
 from confman_tui.tui.screens.dialog import Box, Dialog
@@ -102,7 +102,7 @@ async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path)
         assert "▲ NOT COMPARABLE, compared anyway: users: 10 against 50" in board.text()
         assert "throughput" in board.text()
         await board.press("escape", "escape", "escape")
-        drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))
+        drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillResult))
         screen_runs.keep_drill(tmp_path, drill, START + 600)
         await compared(board)
         assert isinstance(board.app.screen, HistoryScreen)

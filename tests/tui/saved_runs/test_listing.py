@@ -7,6 +7,7 @@ from rich.cells import cell_len
 
 from confman_tui.core.errors import Bottleneck
 from confman_tui.results.manifest import Manifest, ManifestMetrics
+from confman_tui.results.run_kind import RunKind
 from confman_tui.tui.saved_runs.listing import (
     COLUMNS,
     MARKER_COLUMN_WIDTH,
@@ -126,6 +127,6 @@ def test_untrusted_text_is_cleaned():
 
 
 def test_a_step_is_listed_under_its_series():
-    step: Manifest = manifest(kind="step", parent="2025-11-24T16.00.00-read-10u_users-small")
+    step: Manifest = manifest(kind=RunKind.STEP, parent="2025-11-24T16.00.00-read-10u_users-small")
     name = next(column for column in COLUMNS if column.title == "scenario")
     assert name.cell_text(RunRow(step.id, step), 20) == "· write-10u"

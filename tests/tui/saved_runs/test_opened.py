@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.measurement.failure_causes import Cause, ServerReply
-from confman_tui.session.events import DrillEnded, StreamsSampled
+from confman_tui.session.events import DrillResult, StreamsSampled
 from confman_tui.tui.saved_runs.run_dialogs import OpenedScenario, SavedDrillDialog, SavedRunDialog, SavedSeriesDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
 from tests.support import result_samples, screen_runs, screen_story
@@ -123,7 +123,7 @@ async def test_damaged_files_are_reported_and_the_rest_is_shown(tmp_path):
 
 
 async def test_a_drill_and_a_series_open_as_they_end(tmp_path):
-    drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillEnded))
+    drill = next(event for event in screen_story.drill(START, rounds=3) if isinstance(event, DrillResult))
     screen_runs.keep_drill(tmp_path / "drill", drill)
     async with open_screen(tmp_path / "drill") as board:
         assert isinstance(await open_first(board), SavedDrillDialog)

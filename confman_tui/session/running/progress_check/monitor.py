@@ -120,10 +120,10 @@ class ProgressMonitor:
         if self._monitor.observer.polls != self._poll_count:
             self._poll_count = self._monitor.observer.polls
             self._polled_at = view.at
-        demo = self._session.cluster.demo
-        assert demo is not None
+        local_cluster = self._session.cluster.local_cluster
+        assert local_cluster is not None
         is_polled = view.at - self._polled_at < _POLLS_ARE_RECENT_S
-        return Situation(view, faults, demo.ended, self._pause.has_load, is_polled)
+        return Situation(view, faults, local_cluster.ended, self._pause.has_load, is_polled)
 
     def _announce_long_wait(self) -> None:
         if (longest := self.tracker.longest_wait()) is None:

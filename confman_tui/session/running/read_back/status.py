@@ -119,7 +119,7 @@ class MonitoredStatus(CatchUpStatus):
     def _left_down(self, view: ClusterView) -> set[str]:
         """Return the nodes with an active fault, and our own nodes that have crashed. A killed or paused node that
         responds was revived by someone else."""
-        nodes = set(self._cluster.demo.ended if self._cluster.demo is not None else ())
+        nodes = set(self._cluster.local_cluster.ended if self._cluster.local_cluster is not None else ())
         for fault in self._cluster.incidents.injector.active_faults():
             if fault.peer and view.leader in fault.nodes:
                 nodes.update(node for node in fault.nodes if node != view.leader)

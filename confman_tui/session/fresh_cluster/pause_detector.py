@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import NamedTuple, Self
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation
+from confman_tui.core.machine.core_wait import StarvationMeter, cause_of_starvation
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.supervision import start_thread
 from confman_tui.results.pauses import Disturbance
@@ -44,15 +44,15 @@ class Pause(NamedTuple):
     """Set for a standstill without a SIGCONT, which need not have been a suspension."""
 
 
-class PauseWatch:
+class PauseDetector:
     """A context manager that reads the clocks on a thread of its own, since the event loop may be busy. On the main
     thread it also listens for SIGCONT."""
 
-    def __init__(self, read: Callable[[], Clocks] = read_clocks, starvation: StarvationWatch | None = None) -> None:
+    def __init__(self, read: Callable[[], Clocks] = read_clocks, starvation: StarvationMeter | None = None) -> None:
         self.pause: Pause | None = None
         """Set when the context is left."""
         self._read = read
-        self._starvation = starvation or StarvationWatch()
+        self._starvation = starvation or StarvationMeter()
         self._was_starved = False
         self._longest_standstill_s = self._largest_jump_s = 0.0
         self._was_continued = False
@@ -63,7 +63,7 @@ class PauseWatch:
         if threading.current_thread() is threading.main_thread():
             before = signal.signal(signal.SIGCONT, self._on_continued)
             self._cleanup.callback(signal.signal, signal.SIGCONT, before or signal.SIG_DFL)
-        thread = start_thread(self._watch, self._read(), name="pause watch")
+        thread = start_thread(self._read_clocks_until_stopped, self._read(), name="pause detector")
         self._cleanup.callback(thread.join)
         return self
 
@@ -85,7 +85,7 @@ class PauseWatch:
     def _on_continued(self, *_: object) -> None:
         self._was_continued = True
 
-    def _watch(self, before: Clocks) -> None:
+    def _read_clocks_until_stopped(self, before: Clocks) -> None:
         has_ended = False
         while not has_ended:
             self._starvation.note_running(before.monotonic)

@@ -22,7 +22,7 @@ _NO_SPACE = re.compile(rb"no space left|enospc|disk (is )?full|not enough space"
 _MAX_READ_BYTES = 256 * 1024
 
 
-class DiskWatch:
+class DiskMonitor:
     """Thread-safe."""
 
     def __init__(self, folder: Path, logs: Sequence[Path]) -> None:
