@@ -9,8 +9,10 @@ from confman_tui.results.formatting import one_line
 from confman_tui.session import events
 from confman_tui.session.events import Event, Level, Phase
 
-_BAR_WIDTH, _NARROW_BAR_WIDTH = 20, 10
+_BAR_WIDTH = 20
+_NARROW_BAR_WIDTH = 10
 _NARROW_COLUMNS = 100
+_PHASES_WITHOUT_LABEL = (Phase.IDLE, Phase.RUNNING, Phase.DRILL)
 _NEWS_SHOWN_S = 6.0
 """How long the latest fault or change of the cluster stays at the end of the bar."""
 _IN_SUMMARY = (
@@ -33,17 +35,28 @@ def _is_left_to_summary(event: Event, line: EventLine) -> bool:
 
 
 class ProgressBar:
-    """Follows a session's events. Under load it fills once: over all scenarios and repeats, or all rounds or steps."""
+    """Follows a session's events, and shows them in one line: the bar, a label, the metrics, and any news.
+
+        ━━━━━───────────────  25%  read-1u  88.0 req/s, p99 4.10 ms  ⚑ kill :6100 (schedule)
+
+    Before the first run, each phase such as seeding fills the bar by itself. From then on it fills only once: over
+    all scenarios and repeats, or all rounds or steps."""
 
     def __init__(self, scenarios: int = 1, rounds: int = 0) -> None:
-        self._scenarios, self._rounds = scenarios, rounds
-        self._started: events.ScenarioStarted | None = None
-        self._runs_done = self._rounds_done = self._steps = 0
-        self._searching = False
-        self._activity = self._metrics = ""
-        self._share = 0.0
+        self._scenario_count = scenarios
+        self._round_count = rounds
+        self._step_count = 0
+        """The runs of a series, without their repeats; known once its first step has ended."""
+        self._runs_done = 0
+        self._rounds_done = 0
+        self._is_capacity_search = False
+        self._latest_run: events.ScenarioStarted | None = None
+        self._latest_sample_at = 0.0
+        self._phase = ""
+        """Such as ``seeding``; empty under load."""
+        self._metrics = ""
+        self._share_done = 0.0
         self._news: EventLine | None = None
-        self._now = 0.0
 
     def is_news(self, event: Event, line: EventLine) -> bool:
         """Return whether the event needs a line above the bar. A health problem that comes and goes gets only one."""
@@ -54,68 +67,117 @@ class ProgressBar:
     def follow(self, event: Event, line: EventLine | None = None, count_text: str = "") -> None:
         """Take in an event with its log line and, for `ProgressMade`, its counts as text."""
         match event:
-            case events.PhaseChanged(phase=phase) if phase not in (Phase.IDLE, Phase.RUNNING, Phase.DRILL):
-                self._activity, self._metrics = str(phase), event.detail
+            case events.PhaseChanged(phase=phase) if phase not in _PHASES_WITHOUT_LABEL:
+                self._phase = str(phase)
+                self._metrics = event.detail
             case events.ProgressMade():
-                self._activity, self._metrics = str(event.activity), count_text
-                if self._started is None:
-                    self._share = event.done / event.total if event.total > 0 else 1.0
+                self._follow_phase(event, count_text)
             case events.ScenarioStarted():
-                self._share = self._share if self._started is not None else 0.0
-                self._started, self._activity, self._metrics = event, "", ""
-            case events.SampleRecorded() if self._started is not None:
-                self._follow_sample(event, self._started)
+                self._start_run(event)
+            case events.SampleRecorded() if self._latest_run is not None:
+                self._follow_sample(event, self._latest_run)
             case events.ScenarioEnded():
                 self._runs_done += 1
-            case events.FaultCaused() if self._rounds:  # the fault and its undoing are a third of a round each
-                self._share = min(self._share + 1 / 3 / self._rounds, (self._rounds_done + 2 / 3) / self._rounds)
+            case events.FaultCaused() if self._round_count:
+                self._advance_in_round()
             case events.DrillRoundEnded(ended):
-                self._rounds_done, self._rounds = ended.number, ended.total
-                self._share = ended.number / ended.total
+                self._rounds_done = ended.number
+                self._round_count = ended.total
+                self._share_done = ended.number / ended.total
             case events.SeriesStepEnded(series):
-                self._searching = series.capacity is not None
-                self._steps = len(series.wanted) * len(series.scenarios)
+                self._is_capacity_search = series.capacity is not None
+                self._step_count = len(series.wanted) * len(series.scenarios)
         if line is not None and line.level is not Level.INFO and _is_left_to_summary(event, line):
             self._news = line
 
-    def _follow_sample(self, event: events.SampleRecorded, started: events.ScenarioStarted) -> None:
+    def _follow_phase(self, event: events.ProgressMade, count_text: str) -> None:
+        self._phase = str(event.activity)
+        self._metrics = count_text
+        if self._latest_run is None:
+            self._share_done = event.done / event.total if event.total > 0 else 1.0
+
+    def _start_run(self, run: events.ScenarioStarted) -> None:
+        if self._latest_run is None:
+            self._share_done = 0.0
+        self._latest_run = run
+        self._phase = ""
+        self._metrics = ""
+
+    def _advance_in_round(self) -> None:
+        """Add a third of a round, for its fault or for the undoing. Only the round's end adds the last third."""
+        third = 1 / 3 / self._round_count
+        share_after_undoing = (self._rounds_done + 2 / 3) / self._round_count
+        self._share_done = min(self._share_done + third, share_after_undoing)
+
+    def _follow_sample(self, event: events.SampleRecorded, run: events.ScenarioStarted) -> None:
+        self._phase = ""
+        self._metrics = self._metrics_text(event, run)
+        self._latest_sample_at = event.sample.end
+        if run.duration_s is not None:
+            share_of_run = (event.sample.end - run.at) / (run.warmup_s + run.duration_s)
+            self._share_done = self._share_of_all_runs(run, min(1.0, share_of_run))
+
+    def _metrics_text(self, event: events.SampleRecorded, run: events.ScenarioStarted) -> str:
         sample = event.sample
-        speed = f"{rate(sample.rps)} req/s"
-        if self._searching and started.rate is not None:  # a trial is known by its rate, as in its table and graphs
-            speed = f"{started.rate:,.0f}/s offered"
-        parts = ["warming up" if sample.warmup else "", speed]
-        parts.append("" if sample.p99_us is None else f"p99 {milliseconds(sample.p99_us)} ms")
-        parts += [f"{n:,} {what}" for n, what in ((sample.failures, "failed"), (sample.not_started, "queued")) if n]
-        self._activity, self._metrics, self._now = "", ", ".join(filter(None, parts)), sample.end
-        if started.duration_s is None:
-            return
-        own = min(1.0, (sample.end - started.at) / (started.warmup_s + started.duration_s))
-        runs = (self._steps if started.step else self._scenarios) * started.runs
-        # the number of a search's trials is not known in advance, so its bar is that of the trial
-        self._share = own if self._searching or runs <= self._runs_done else (self._runs_done + own) / runs
+        parts = []
+        if sample.warmup:
+            parts.append("warming up")
+        if self._is_capacity_search and run.rate is not None:  # a trial is known by its rate, as in its table
+            parts.append(f"{run.rate:,.0f}/s offered")
+        else:
+            parts.append(f"{rate(sample.rps)} req/s")
+        if sample.p99_us is not None:
+            parts.append(f"p99 {milliseconds(sample.p99_us)} ms")
+        if sample.failures:
+            parts.append(f"{sample.failures:,} failed")
+        if sample.not_started:
+            parts.append(f"{sample.not_started:,} queued")
+        return ", ".join(parts)
+
+    def _share_of_all_runs(self, run: events.ScenarioStarted, share_of_run: float) -> float:
+        """Return the share of the run itself if the number of runs is not known, as that of a search's trials."""
+        different_runs = self._step_count if run.step else self._scenario_count
+        run_count = different_runs * run.runs
+        if self._is_capacity_search or run_count <= self._runs_done:
+            return share_of_run
+        return (self._runs_done + share_of_run) / run_count
 
     def _label(self) -> str:
-        started = self._started
-        if self._activity or started is None:
-            return self._activity
-        if started.duration_s is None and self._rounds:
-            return f"round {min(self._rounds_done + 1, self._rounds)} of {self._rounds}"
-        if started.duration_s is None:
-            return started.name
-        repeat = f"run {started.run} of {started.runs}" if started.runs > 1 else ""
-        return ", ".join(filter(None, (started.name, started.step, repeat)))
+        run = self._latest_run
+        if self._phase or run is None:
+            return self._phase
+        if run.duration_s is None and self._round_count:
+            return f"round {min(self._rounds_done + 1, self._round_count)} of {self._round_count}"
+        if run.duration_s is None:
+            return run.name
+        repeat = f"run {run.run} of {run.runs}" if run.runs > 1 else ""
+        return ", ".join(filter(None, (run.name, run.step, repeat)))
 
     def line(self, columns: int) -> StyledLine:
         """Return the bar, cut to leave the last column free: a line that wraps could not be overwritten."""
         width = _BAR_WIDTH if columns >= _NARROW_COLUMNS else _NARROW_BAR_WIDTH
-        share = max(0.0, min(1.0, self._share))
+        share = max(0.0, min(1.0, self._share_done))
         filled = round(share * width)
-        parts: StyledLine = [("━" * filled, "title"), ("─" * (width - filled), "dim"), (f" {share:4.0%}  ", "plain")]
-        parts += [(self._label(), "strong"), (f"  {self._metrics}", "plain")]
-        if (news := self._news) is not None and self._now - news.at < _NEWS_SHOWN_S and not self._activity:
+        parts: StyledLine = [
+            ("━" * filled, "title"),
+            ("─" * (width - filled), "dim"),
+            (f" {share:4.0%}  ", "plain"),
+            (self._label(), "strong"),
+            (f"  {self._metrics}", "plain"),
+        ]
+        news = self._news
+        if news is not None and not self._phase and self._latest_sample_at - news.at < _NEWS_SHOWN_S:
             parts.append((f"  {news.glyph} {news.text}", "warn"))
-        line: StyledLine = []
-        for text, style in parts:
-            if (room := columns - 1 - sum(len(shown) for shown, _ in line)) > 0:
-                line.append((one_line(text, room), style))
-        return line
+        return _cut_to(columns - 1, parts)
+
+
+def _cut_to(columns: int, parts: StyledLine) -> StyledLine:
+    line: StyledLine = []
+    room = columns
+    for text, style in parts:
+        if room <= 0:
+            break
+        shown = one_line(text, room)
+        line.append((shown, style))
+        room -= len(shown)
+    return line
