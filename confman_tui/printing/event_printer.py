@@ -13,7 +13,8 @@ from confman_tui.core.clock import now
 from confman_tui.core.text.numbers import minutes_and_seconds
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import terminal_of
-from confman_tui.printing.event_text import EventLine, Topic, log_line_of
+from confman_tui.printing.event_line import EventLine, Topic
+from confman_tui.printing.event_text import log_line_of
 from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.session.events import (

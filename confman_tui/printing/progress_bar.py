@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.terminal import StyledLine
-from confman_tui.printing.event_text import EventLine, Topic
+from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.results.formatting import one_line
 from confman_tui.session import events
 from confman_tui.session.events import Event, Level, Phase

@@ -16,7 +16,7 @@ from textual.dom import DOMNode
 from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
-from confman_tui.printing import event_text
+from confman_tui.printing import run_lines
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (
@@ -253,7 +253,7 @@ class ConfmanApp(
         hint = f"{again} takes larger sizes"
         if event.seeded < event.held:
             hint = f"{self.shown_key('put_back')} resets the data, {hint}"
-        return f"{clean(event_text.sweep_refusal_text(event)).capitalize()}: {hint}."
+        return f"{clean(run_lines.sweep_refusal_text(event)).capitalize()}: {hint}."
 
     @property
     def draws_once_per_second(self) -> bool:

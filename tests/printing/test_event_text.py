@@ -11,7 +11,8 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.measurement.saturation import GeneratorBound
-from confman_tui.printing.event_text import Topic, log_line_of
+from confman_tui.printing.event_line import Topic
+from confman_tui.printing.event_text import log_line_of
 from confman_tui.session.events import (
     DeferredRunDropped,
     DrillRound,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.printing.event_text import Topic
+from confman_tui.printing.event_line import Topic
 from confman_tui.tui.state.event_log import LogLine
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.runner_status import EarlierSessions

@@ -14,9 +14,9 @@ from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
-from confman_tui.printing import event_text
-from confman_tui.printing.event_text import EventLine
-from confman_tui.printing.event_text import Topic as Topic
+from confman_tui.printing import cluster_lines, event_text, health_lines, run_lines
+from confman_tui.printing.event_line import EventLine
+from confman_tui.printing.event_line import Topic as Topic
 from confman_tui.results.timeline import incident_text
 from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
 from confman_tui.session.events import (
@@ -237,7 +237,7 @@ def election_line(election: Election, names: NodeNames, *, ongoing: bool = False
     """Return the election's line, which begins with the cause, such as a kill, and so has that cause's time."""
     text = election_text(election, names, ongoing=ongoing)
     titles = tuple(map(clean, election_titles(election, names, ongoing=ongoing)))
-    level = event_text.election_log_level(election)
+    level = cluster_lines.election_log_level(election)
     # A fault command's election counts from the leader's last response, which may precede the command.
     at = election.origin if election.fault is None else max(election.origin, election.fault.at)
     explanation = "" if ongoing else why_text(election, names)
@@ -270,7 +270,7 @@ def log_line_for(event: Event, names: NodeNames, logged_elections: Collection[fl
         source_event=fact,
         fault=event.fault if isinstance(event, FaultCaused) else None,
         titles=tuple(map(clean, event_titles(event, names))),
-        raised_findings=tuple(event_text.logged_health_changes(event)[0]) if isinstance(event, HealthChanged) else (),
+        raised_findings=tuple(health_lines.logged_health_changes(event)[0]) if isinstance(event, HealthChanged) else (),
         is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
         may_be_of_restart=_may_be_of_restart(event),
     )
@@ -278,7 +278,7 @@ def log_line_for(event: Event, names: NodeNames, logged_elections: Collection[fl
 
 def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
     """Say when queued scenarios will start, or why they won't. ``stop_key`` is the hotkey that cancels them."""
-    text = clean(event_text.deferred_run_text(event))
+    text = clean(run_lines.deferred_run_text(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:
         return text
     return f"{text}; {stop_key} cancels {'it' if len(event.names) == 1 else 'them'}"

@@ -15,7 +15,7 @@ from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.printing import event_text
+from confman_tui.printing import cluster_lines, health_lines
 from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import events
@@ -88,13 +88,13 @@ def _fact_titles(fact: Fact, names: NodeNames) -> Titles:
     forms = [replace(fact, detail="")]
     if fact.kind is not FactKind.TERM_ADVANCED:
         forms.append(replace(fact, detail="", term=None))
-    return tuple(event_text.cluster_change_line(form, names).text for form in forms)
+    return tuple(cluster_lines.cluster_change_line(form, names).text for form in forms)
 
 
 def _health_titles(event: events.HealthChanged, words: Phrasing) -> Titles:
-    raised, cleared = event_text.logged_health_changes(event)
+    raised, cleared = health_lines.logged_health_changes(event)
     if not raised and any(finding.kind is Problem.UNREACHABLE for finding in cleared):
-        return (event_text.responding_again_text(event.health),)
+        return (health_lines.responding_again_text(event.health),)
     findings = raised or cleared
     ending = "" if raised else " cleared"
     problems = dict.fromkeys(map(_problem_text, findings))

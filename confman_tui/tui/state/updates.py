@@ -17,7 +17,7 @@ from confman_tui.cluster.health.member_names import display_names, names_in
 from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import followed_logs_text
-from confman_tui.printing.event_text import Topic
+from confman_tui.printing.event_line import Topic
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run

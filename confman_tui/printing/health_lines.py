@@ -1,0 +1,69 @@
+"""The event log's lines on health findings that begin or end."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.health.findings.health_finding import Phrasing
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role, Severity
+from confman_tui.printing.event_line import EventLine, Topic
+from confman_tui.session.events import (
+    HealthChanged,
+    Level,
+)
+
+_PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
+    Problem.NO_QUORUM,
+    Problem.NO_LEADER,
+    Problem.LEADER_NOT_LISTED,
+    Problem.MEMBER_DOWN,
+    Problem.MEMBER_NOT_READY,
+    Problem.DATA_DIFFERS,
+    Problem.MIXED_VERSIONS,
+    Problem.EVEN_VOTERS,
+    Problem.NOT_OBSERVED,
+    Problem.MEMBERSHIP_UNKNOWN,
+)
+
+
+def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], list[HealthFinding]]:
+    """Return the findings that the event's line tells of, as (raised, cleared)."""
+    unlisted = {member.name for member in event.health.members if member.endpoint is None}
+
+    def logged(finding: HealthFinding) -> bool:
+        return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.member in unlisted
+
+    # a warning such as a slow fsync comes and goes with the load, so a session says it once
+    raised = [
+        one for one in event.raised if logged(one) and not (one.severity is Severity.WARNING and one in event.recurring)
+    ]
+    # What a member reported ends when it goes down, but is not thereby fixed.
+    down = {member.name for member in event.health.members if member.role is Role.DOWN}
+    cleared = [
+        finding
+        for finding in event.cleared
+        if logged(finding) and finding.member not in down and finding.severity is not Severity.WARNING
+    ]
+    return raised, cleared
+
+
+def responding_again_text(health: ClusterHealth) -> str:
+    """Say that the cluster is no longer unreachable, for which one node is enough."""
+    polled = [member for member in health.members if member.endpoint is not None]
+    responding = sum(bool(member.evidence.responds) for member in polled)
+    if responding == len(polled):
+        return "the nodes respond again"
+    return f"{responding} of {len(polled)} nodes {'responds' if responding == 1 else 'respond'} again"
+
+
+def health_line(event: HealthChanged, words: Phrasing) -> EventLine | None:
+    raised, cleared = logged_health_changes(event)
+    sentences = "; ".join(finding.sentence(words) for finding in raised)
+    texts = [f"{sentences}. {words.quote(raised[0].advice)}"] if raised else []
+    for finding in cleared:
+        if finding.kind is Problem.UNREACHABLE:
+            texts.append(f"{responding_again_text(event.health).capitalize()}.")
+        else:
+            texts.append(f"Cleared: {finding.sentence(words)}.")
+    if not raised or raised[0].severity is Severity.INFO:
+        return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
+    glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)
+    return EventLine(event.health.at, glyph, " ".join(texts), Topic.PROBLEMS, level)

@@ -1,0 +1,201 @@
+"""The event log's lines on runs, drills and series, and on their checks."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.checks.client_stall import worst_stall
+from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.reads.finding import format_stale_read, reads_finding
+from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.errors import Reason
+from confman_tui.core.text import numbers
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.write_verdict import Verification
+from confman_tui.presentation.building.checks import durability_text
+from confman_tui.presentation.building.headline import headline_of
+from confman_tui.presentation.tables.drill_table import with_named_reasons
+from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS, finding_line
+from confman_tui.presentation.tables.result_notes import (
+    comparison_line,
+    read_routing_text,
+    slower_failures_note,
+)
+from confman_tui.printing.event_line import EventLine, Topic
+from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.number import duration, format_number
+from confman_tui.results.statistics.drill_rounds import round_downtime
+from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
+from confman_tui.results.timeline.incident_text import (
+    generator_bound_text,
+)
+from confman_tui.results.verdict import State, verdict_of
+from confman_tui.session.events import (
+    CheckEnded,
+    ConfirmationNeeded,
+    DeferredRunDropped,
+    DrillResult,
+    DrillRound,
+    DrillRoundEnded,
+    Event,
+    GeneratorLimitReached,
+    LateWritesFound,
+    Level,
+    RateChanged,
+    ReadsJudged,
+    RegistersRead,
+    RunDeferred,
+    ScenarioEnded,
+    ScenarioStarted,
+    SeriesEnded,
+    SweepRefused,
+    ThresholdsChanged,
+    UsersChanged,
+    VerificationEnded,
+)
+from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.wording.verdicts import late_phantoms_text
+
+_ENDS = {
+    "schedule": "until its fault schedule ends",
+    "shape": "until its load shape ends",
+    "rounds": "until its last round",
+    "": "no fixed duration",
+}
+
+
+def run_event_line(event: Event, names: NodeNames, now: float) -> EventLine | None:
+    match event:
+        case ScenarioStarted():
+            return EventLine(event.at, "▸", _scenario_started_text(event), Topic.RUNS)
+        case RunDeferred() | DeferredRunDropped():
+            return EventLine(event.at, "·", deferred_run_text(event), Topic.RUNS)
+        case UsersChanged():
+            return EventLine(event.at, "⇅", f"users {event.users:,}, was {event.before:,}", Topic.RUNS)
+        case RateChanged():
+            text = f"rate {numbers.format_target_rate(event.rate)}, was {numbers.format_target_rate(event.before)}"
+            return EventLine(event.at, "⇅", text, Topic.RUNS)
+        case ScenarioEnded(result):
+            return _scenario_ended_line(result, names)
+        case GeneratorLimitReached(scenario, at, bound):
+            text = f"{scenario}: {generator_bound_text(bound)}"
+            tip = f"; try {bound.fitting_advice}" if bound.fitting_advice else ""
+            return EventLine(bound.since or at, "▲", text + tip, Topic.PROBLEMS, Level.WARNING)
+        case ThresholdsChanged(scenario, at, broken=broken) if broken:
+            text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"
+            return EventLine(at, "✖", text, Topic.PROBLEMS, Level.WARNING)
+        case DrillRoundEnded(ended):
+            return _drill_round_line(with_named_reasons(ended, names), names, now)
+        case DrillResult():
+            return EventLine(now, "◆", f"drill {headline_of(event).sentence}", Topic.RUNS, _verdict_level(event))
+        case SweepRefused():
+            return EventLine(event.at, "▲", sweep_refusal_text(event), Topic.PROBLEMS, Level.WARNING)
+        case ConfirmationNeeded(volume):
+            return EventLine(event.at, "▲", f"not written unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
+        case SeriesEnded(series):
+            title = series.title if series.capacity else "series"
+            return EventLine(now, "◆", f"{title} {headline_of(series).sentence}", Topic.RUNS, _verdict_level(series))
+        case _:
+            return None
+
+
+def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
+    """Say when queued scenarios will start, or why they won't."""
+    one = len(event.names) == 1
+    what = event.names[0] if one else f"{len(event.names)} scenarios"
+    if isinstance(event, DeferredRunDropped):
+        return f"{what} will not start: {event.why}"
+    when = f"after {event.after}" if event.after else "after seeding"
+    return f"{what} {'starts' if one else 'start'} {when}"
+
+
+def sweep_refusal_text(event: SweepRefused) -> str:
+    """Explain why a sweep (runs at growing key counts) can't start: the tier already has too many keys."""
+    return (
+        f"no sweep: the tier has {numbers.count(event.held)} keys, {numbers.count(event.seeded)} of them "
+        f"seeded, and {numbers.count(event.largest)} is the largest size requested"
+    )
+
+
+def _scenario_started_text(event: ScenarioStarted) -> str:
+    people = numbers.counted(event.users, "user", grouped=False)
+    if event.rate is not None:
+        people += f", {numbers.format_target_rate(event.rate)}"
+    span = _ENDS[event.ends_with] if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
+    parts = (
+        people,
+        span,
+        f"{numbers.count(event.entries_before)} keys",
+        read_routing_text(event.reads),
+        event.step,
+        f"run {event.run} of {event.runs}" if event.runs > 1 else "",
+        f"after {event.warmup_s:g} s of warm-up" if event.warmup_s else "",
+    )
+    return f"{event.name} started: {', '.join(filter(None, parts))}"
+
+
+def _verdict_level(result: ScenarioResult | DrillResult | RunSeries) -> Level:
+    return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(result).state, Level.WARNING)
+
+
+def _scenario_ended_line(result: ScenarioResult, names: NodeNames) -> EventLine:
+    outcome = result.outcome
+    name = "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
+    notes = [
+        (f"{outcome.not_started:,} never sent" if outcome.not_started else ""),
+        names.in_quoted_text(result.note),
+        slower_failures_note(result),
+    ]
+    notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
+    text = " · ".join(
+        [f"{name} {headline_of(result).sentence}", *(note for note in notes if note and note != Reason.STOPPED_EARLY)]
+    )
+    return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
+
+
+def _drill_round_line(round_: DrillRound, names: NodeNames, now: float) -> EventLine:
+    head = f"drill round {round_.number} of {round_.total}"
+    back = ""
+    if round_.return_s is not None:
+        back = f", back after {numbers.short_seconds(round_.return_s)}"
+    elif round_.no_return:
+        back = f"; {names(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
+    if not round_.judged:
+        return EventLine(now, "◆", f"{head} inconclusive: {round_.reason}{back}", Topic.RUNS, Level.WARNING)
+    gap = round_downtime(round_)
+    length = numbers.seconds(gap.seconds) if gap.seconds else "no"
+    if gap.is_imprecise:
+        length = format_number(duration(gap.seconds, gap.margin))
+    text = f"{head}: {length} write downtime"
+    text += f", {stall}" if (stall := worst_stall([round_])) else ""
+    return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if round_.no_return else Level.INFO)
+
+
+def check_line(event: Event, names: NodeNames, now: float) -> EventLine | None:
+    match event:
+        case VerificationEnded(scenario, result):
+            return _finding_event_line(scenario, _with_all_counts(result, names), names, now)
+        case LateWritesFound(scenario, at, keys):
+            return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
+        case RegistersRead(first=first) if first is not None:
+            return EventLine(first.at, "◐", format_stale_read(first, names(first.node)), Topic.PROBLEMS, Level.WARNING)
+        case ReadsJudged(scenario, verdict):
+            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), names, now)
+        case CheckEnded(scenario, finding):
+            return _finding_event_line(scenario, finding, names, now)
+        case _:
+            return None
+
+
+def _with_all_counts(verification: Verification, names: NodeNames) -> Finding:
+    finding = durability_finding(verification)
+    text = durability_text(verification, names)
+    return replace(finding, summary=text, statements=()) if text else finding
+
+
+def _finding_event_line(scenario: str, finding: Finding, names: NodeNames, now: float) -> EventLine:
+    level = {FindingStatus.PASSED: Level.INFO, FindingStatus.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
+    topic = Topic.PROBLEMS if finding.affects_verdict else Topic.RUNS
+    return EventLine(
+        now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding, names=names)}", topic, level
+    )
