@@ -30,9 +30,10 @@ from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.operations.value_check import ValueCheck
+from confman_tui.load.request_quota import RequestQuota
 from confman_tui.load.rerouting import PendingConnections
 from confman_tui.load.routing import Balancer
-from confman_tui.load.schedule import Schedule
+from confman_tui.load.schedule import CountedSchedule, Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.load.transport.client_pool import ClientPool
 from confman_tui.load.transport.failures import ErrorReply, RequestFailure, failure_from_response
@@ -107,8 +108,9 @@ class RunContext:
             self.read_route = self.write_route = self.balancer.choose
         self.pending_connections = PendingConnections(board)
         self.stalls = StallMeter()
-        self.schedule = Schedule(plan.rate) if plan.rate is not None else None
+        self.schedule = _schedule_of(plan)
         """When requests are due in an open loop; None in a closed loop."""
+        self.quota = None if plan.count is None else RequestQuota(plan.count)
         self.writes = WriteMaker(plan, digests=history is not None)
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
@@ -133,6 +135,8 @@ class RunContext:
         """Users wait for `begin`, so that creating them takes nothing from the run and adds to no latency."""
         self.stopping = False
         """Whether the run is ending: users begin no request and stop waiting for a leader. Set by `stop`."""
+        self.stopped = Event()
+        """Set with `stopping`, for the users that wait because the quota is used up."""
         self.in_flight: dict[int, float] = {}
         """When each request in flight started, by user number. The first item is the oldest request."""
         self.node_getters: dict[int, Callable[[], str]] = {}
@@ -168,16 +172,24 @@ class RunContext:
 
     def stop(self) -> None:
         self.stopping = True
+        self.stopped.set()
         self.load_begun.set()
         if self.balancer is not None:
             self.balancer.stop()
         if self.schedule is not None:
             self.schedule.stop(now())
 
-    def begin(self, window: MeasuredWindow, first_due_after_s: float = 0.0) -> None:
-        """Let the users send, and start the warm-up and an open loop's schedule."""
+    def begin(self, window: MeasuredWindow, process: int = 0, processes: int = 1) -> None:
+        """Let the users send, and start the warm-up and an open loop's schedule. This is number ``process``, from 0, of
+        all that make the load. Their requests are due in turn, not all at the same moment."""
         self.writes.warmup_ends = window.start
-        if self.schedule is not None:
+        if self.quota is not None:
+            self.quota.begin(window)
+        if isinstance(self.schedule, CountedSchedule):
+            processes_with_users = min(processes, self.plan.users)
+            self.schedule.begin_window(window, process / processes, (process + 1) / processes_with_users)
+        elif self.schedule is not None:
+            first_due_after_s = process / (processes * self.plan.rate) if self.plan.rate else 0.0
             self.schedule.begin(window.load_began + first_due_after_s, window.planned_end)
         self.load_begun.set()
 
@@ -233,6 +245,12 @@ class RunContext:
             self._error_texts.add(failure.text)
         elif failure.text not in self._error_texts:
             failure.text = f"{SAVED_CAUSE_TEXT[failure.cause]}: further texts"
+
+
+def _schedule_of(plan: RunPlan) -> Schedule | None:
+    if plan.rate is None:
+        return None
+    return Schedule(plan.rate) if plan.count is None else CountedSchedule(plan.rate, plan.count)
 
 
 def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:

@@ -2,8 +2,8 @@
 
 Locust starts the users, and the run begins once they exist. Each reports its finished requests to the `Recorder`. Two
 greenlets run beside them: `_sample_each_second` closes the recorder's second, which `RunTotals` turns into a
-`SecondSample`, and `_tick` watches for lag and stalled requests. When the time is up or the run is stopped, the
-measured window ends, the requests in flight are waited for, and a last sample is taken."""
+`SecondSample`, and `_tick` watches for lag and stalled requests. When the time is up, the count is reached or the run
+is stopped, the measured window ends, the requests in flight are waited for, and a last sample is taken."""
 
 from __future__ import annotations
 
@@ -26,6 +26,7 @@ from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, TICK_S, BaseRun, 
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.metrics.cpu_wait import ThreadMoment
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
@@ -172,7 +173,34 @@ class Run(BaseRun):
                 stats.log_error(request_type, name, failure)
             self._recorder.on_request(request_type, took_ms, failure, late_us, node, redirect_us, member, None, began)
 
-        self._context.count_request = count
+        quota = self._context.quota
+
+        def count_until_last(
+            kind: OperationKind,
+            took_ms: float,
+            body_bytes: int,
+            failure: RequestFailure | None,
+            node: str,
+            member: str | None,
+            late_us: int | None,
+            redirect_us: int | None,
+            began: float,
+        ) -> None:
+            ended = now()
+            count(kind, took_ms, body_bytes, failure, node, member, late_us, redirect_us, began)
+            if quota is not None and quota.end_request(began):
+                self._reach_count(ended)
+
+        self._context.count_request = count if quota is None else count_until_last
+
+    def _reach_count(self, at: float) -> None:
+        self._recorder.end_window(at)
+        self._stop_requested.set()
+
+    def _reach_count_of_zero(self) -> None:
+        """End a worker that has no share of a small count, once it has done its part of the warm-up."""
+        gevent.sleep(max(0.0, self._window.start - now()))
+        self._reach_count(self._window.start)
 
     def _run_users(self, environment: Any) -> RunOutcome:
         """Start the users and, at the run's end, wait for their requests, take the last sample, and return totals."""
@@ -183,7 +211,7 @@ class Run(BaseRun):
         gevent.wait([self._context.users_exist, self._stop_requested], count=1)
         environment.stats.reset_all()  # Locust's rates count from here
         started = now()
-        totals = self._totals = RunTotals(started, plan.warmup_s)
+        totals = self._totals = RunTotals(started, plan.warmup_s, has_count=plan.count is not None)
         sampling = self._begin_load(started)
         self._stop_requested.wait(self._window.seconds_left(now()))
         end = self._drain_and_stop(environment, sampling, self._runner.quit)
@@ -195,14 +223,21 @@ class Run(BaseRun):
         expected = totals.requests - self._requests_before_reset
         if counted != expected:
             raise EngineDefect(f"Locust counted {counted} requests and the recorder {expected}.")
-        return totals.outcome(end.at, self._recorder.load_end(end.at, self._context), stopped_early=self._stopped_early)
+        return totals.outcome(end.at, self._load_end(end.at), stopped_early=self._stopped_early)
 
-    def _begin_load(self, started: float, first_due_after_s: float = 0.0) -> list[Any]:
+    def _load_end(self, at: float) -> LoadEnd:
+        load_end = self._recorder.load_end(at, self._context)
+        quota = self._context.quota
+        return load_end if quota is None else quota.with_think_time(load_end)
+
+    def _begin_load(self, started: float, process: int = 0, processes: int = 1) -> list[Any]:
         """Let the users send, and return the greenlets that take the samples."""
         self._window = self._plan.window_from(started)
         self._recorder = Recorder(started, warmup_s=self._plan.warmup_s)
         self._standstills = StandstillDetector(started)
-        self._context.begin(self._window, first_due_after_s)
+        self._context.begin(self._window, process, processes)
+        if self._plan.count == 0:
+            self._spawn(self._reach_count_of_zero)
         self._user_count = self._runner.user_count
         self.began = started
         self._second_began = ThreadMoment.now()

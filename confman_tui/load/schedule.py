@@ -21,7 +21,7 @@ from gevent.hub import Waiter
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.load.timer import HubTimer, make_timer
-from confman_tui.measurement.window import TIME_TOLERANCE_S
+from confman_tui.measurement.window import TIME_TOLERANCE_S, MeasuredWindow
 
 BACKLOG_GRACE_S = 0.01
 """A request that has been due for less than this long is about to begin, and does not count as backlog."""
@@ -183,9 +183,8 @@ class Schedule:
         if at >= self._ends_at:
             return
         self._ends_at = at
-        if self._segments:
-            last = self._segments[-1]
-            last.count = last.count_due(at)
+        for segment in self._segments:
+            segment.count = segment.count_due(at)
 
     def not_started(self, at: float) -> int:
         """Return how many requests that were due by ``at`` have not begun. Until the schedule ends, those that became
@@ -210,3 +209,55 @@ class Schedule:
         if self._timer is not None:
             self._timer.close()
             self._timer = None
+
+
+class CountedSchedule(Schedule):
+    """A schedule in whose measured window at most ``count`` requests are due. The warm-up has segments of its own.
+
+    The window's first request is due one interval after its start. So 10 requests at 10 a second take a second; from
+    the start on they would take 0.9 s, and the throughput would be higher than the rate."""
+
+    def __init__(self, rate: float, count: int, clock: Clock = now) -> None:
+        super().__init__(rate, clock)
+        self._left: float = count
+        """How many of the requests belong to the last segment."""
+        self._window_start = inf
+        self._first_due_in_intervals = 1.0
+
+    def begin_window(self, window: MeasuredWindow, turn: float, first_due_in_intervals: float) -> None:
+        """Make the requests of the warm-up and the window due. ``turn`` and ``first_due_in_intervals`` delay the first
+        request of each by a part of the interval, so that workers send in turn."""
+        self._ends_at = min(self._ends_at, window.planned_end)
+        self._window_start = window.start
+        self._first_due_in_intervals = first_due_in_intervals
+        self._begin_segments(window.load_began + _part_of_interval_s(turn, self.rate))
+
+    def _begin_segments(self, warmup_from: float) -> None:
+        """Append the segments for the rest of the warm-up and for the window, at the present rate."""
+        period = _request_interval_s(self.rate)
+        self._segments.append(_RateSegment(warmup_from, period, min(self._window_start, self._ends_at)))
+        first_due = self._window_start + _part_of_interval_s(self._first_due_in_intervals, self.rate)
+        self._segments.append(_RateSegment(first_due, period, self._ends_at))
+        self._limit_last_segment()
+
+    def _limit_last_segment(self) -> None:
+        last = self._segments[-1]
+        last.count = min(last.count, self._left)
+        self._arm_timer()
+
+    def set_rate(self, rate: float, at: float) -> None:
+        if not self._segments:
+            self.rate = rate
+        elif at < self._window_start:
+            for segment in self._segments:
+                segment.count = segment.count_due(at)
+            self.rate = rate
+            self._begin_segments(at + _part_of_interval_s(1.0, rate))
+        else:
+            self._left -= self._segments[-1].count_due(at)
+            super().set_rate(rate, at)
+            self._limit_last_segment()
+
+
+def _part_of_interval_s(part: float, rate: float) -> float:
+    return part / rate if rate > 0 else 0.0

@@ -23,7 +23,7 @@ import sys
 import time
 from functools import partial
 from math import inf
-from typing import Any
+from typing import Any, NoReturn
 
 import gevent
 from locust import FastHttpUser, events, task
@@ -175,12 +175,24 @@ class ConfmanUser(FastHttpUser):
     def _send_until_stopped(self) -> None:
         """Do what Locust's task loop does for a single task, at a fraction of its cost."""
         numbers = self.shared.user_numbers
+        wait_time = self.wait_time if self.shared.quota is None else self._wait_time_noted_in_quota
         self.shared.users_exist.set()
         if self.shared.schedule is None:  # in an open loop, the users wait for their first request instead
             self.shared.load_begun.wait()
         while self.number < numbers.limit and not locust_hacks.is_stopping(self):
             self.one_request()
-            gevent.sleep(self.wait_time())  # also for 0 s: without that yield, requests/s fall and the p99 rises
+            gevent.sleep(wait_time())  # also for 0 s: without that yield, requests/s fall and the p99 rises
+        raise StopUser
+
+    def _wait_time_noted_in_quota(self) -> float:
+        assert self.shared.quota is not None
+        think_s = self.wait_time()
+        self.shared.quota.note_think_time(self.number, now(), think_s)
+        return think_s
+
+    def _stop_with_the_run(self) -> NoReturn:
+        """Wait without closing the connections, which would delay the responses that other users are waiting for."""
+        self.shared.stopped.wait()
         raise StopUser
 
     @task
@@ -190,6 +202,7 @@ class ConfmanUser(FastHttpUser):
         Every request passes through here, and each further call would lower the highest rate. So the steps are
         paragraphs of one function."""
         shared = self.shared
+        number = self.number
         if shared.stopping:
             raise StopUser
 
@@ -199,18 +212,20 @@ class ConfmanUser(FastHttpUser):
         try:
             kind, prepared = self._next_request()
         except PluginCallError as error:
-            self._report_unbuilt_request(failure_from_error(error))
+            self._report_unbuilt_request(failure_from_error(error), due)
             return
         write = prepared if isinstance(prepared, Mutation) else None
         route = shared.read_route if write is None else shared.write_route
-        node = route(shared.board.current, self.number) or self._wait_for_node(route)
+        node = route(shared.board.current, number) or self._wait_for_node(route)
         if node is None:
             return
 
         # Record its start.
         started = now()
-        shared.in_flight[self.number] = started
-        shared.stalls.on_request_sent(self.number, started)
+        if shared.quota is not None and not shared.quota.take(number, due or started):
+            self._stop_with_the_run()
+        shared.in_flight[number] = started
+        shared.stalls.on_request_sent(number, started)
         limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
         late_s = schedule.record_start(due, started) if schedule is not None and due is not None else None
         if write is not None:
@@ -231,18 +246,23 @@ class ConfmanUser(FastHttpUser):
             # killed: the stock command leaves such requests out of its statistics
             if shared.stopping:
                 self._report_request_end(kind, due, failure_from_error(error))
-            shared.in_flight.pop(self.number, None)
+            shared.in_flight.pop(number, None)
             raise
         self._report_request_end(kind, due, failure)
         if failure is not None:
             self._handle_failure(failure, route, started)
 
-    def _report_unbuilt_request(self, failure: RequestFailure) -> None:
+    def _report_unbuilt_request(self, failure: RequestFailure, due: float | None) -> None:
         """Count a request that the plug-in could not build as failed, and back off."""
         shared = self.shared
         shared.limit_error_text(failure)
         if (node := self._wait_for_node(shared.write_route)) is None:
             return
+        began = due or now()
+        if shared.quota is not None and not shared.quota.take(self.number, began):
+            self._stop_with_the_run()
+        if shared.schedule is not None and due is not None:
+            shared.schedule.record_start(due, now())
         kind = OperationKind.PUT if shared.plan.write_share else OperationKind.GET
         if shared.count_request is not None:
             shared.count_request(
@@ -254,7 +274,7 @@ class ConfmanUser(FastHttpUser):
                 member=None,
                 late_us=None,
                 redirect_us=None,
-                began=now(),
+                began=began,
             )
         else:
             request_type, name = LOCUST_ROWS[kind]
@@ -293,20 +313,21 @@ class ConfmanUser(FastHttpUser):
         sender = self._sender
         write = self.write
         ended = now()
-        sent_at = shared.in_flight.pop(self.number)
+        number = self.number
+        sent_at = shared.in_flight.pop(number)
         self.failure = failure
         self.write = None
         if failure is None:
-            shared.stalls.on_success(self.number, ended, self.node)
+            shared.stalls.on_success(number, ended, self.node)
         else:
             failure.node = sender.node
-            shared.stalls.on_failure(self.number, ended, failure.cause)
+            shared.stalls.on_failure(number, ended, failure.cause)
             if failure.cause in _CAUSES_WITH_SERVER_TEXT:
                 shared.limit_error_text(failure)
             if failure.cause in _OUTAGE_CAUSES:
                 shared.report_trouble(ended, f"a request failed: {shown_error_text(str(failure))}")
         if write is not None and shared.history is not None:
-            shared.history.ended(write.as_operation(ended, sender.node, failure, due, self.number))
+            shared.history.ended(write.as_operation(ended, sender.node, failure, due, number))
         value_check = shared.value_check
         if value_check is not None and (failure is not None or value_check.samples_successes):
             value_check.on_response(sender.prepared, sender.body, failure, sender.node, ended - took_s, ended)

@@ -186,6 +186,8 @@ class RunOutcome(AllPercentiles):
     """The successes that ended after the window. 0 if saved by 0.10.0 or earlier."""
     shortfall: int = 0
     """Like the backlog of all requests, but from 1 % of the successes on, where `rps` is corrected from 3 % on."""
+    think_s: float | None = None
+    """How much of the window a user spent in think time: the mean of those that sent a request. Only with a count."""
 
     def first_request_at(self, planned_warmup_s: float) -> float:
         """Return the time at which the load began, including any warm-up."""

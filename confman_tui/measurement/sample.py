@@ -169,6 +169,8 @@ class SecondSample(ShownPercentiles):
     """When a process with users stood still, as far as that became known in this second. A sleep has no length."""
     lacks_worker: bool = False
     """Whether a worker with users has not reported this second in time, or was lost."""
+    counted: int | None = None
+    """In a run with a count, how many of these requests have ended so far."""
 
     @property
     def measured(self) -> SecondSample:

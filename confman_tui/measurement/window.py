@@ -8,6 +8,8 @@ A run's requests are those that were sent in the window or, in an open loop, wer
 failures, however late it ends. Throughput is their successes over the window's length, without those that were still
 queued at its end (`confman_tui.load.metrics.backlog`).
 
+With a count, the window ends with the response to the last request, unless ``duration_s`` is over before.
+
 Samples, graphs and Locust's statistics place each request at its end instead.
 """
 

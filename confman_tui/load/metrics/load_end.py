@@ -24,6 +24,9 @@ class LoadEnd(Struct, frozen=True):
     """The longest wait of a user, up to its last failure, that no success has ended."""
     cut_off_s: Annotated[tuple[Seconds, ...], Meta(max_length=MAX_USERS)] = ()
     """The ages of a locustfile's requests whose users Locust stopped; they are in no count."""
+    think_s: Annotated[float, Meta(ge=0, le=1e12)] = 0.0
+    senders: Annotated[int, Meta(ge=0, le=MAX_USERS)] = 0
+    """With a count: how many users sent a request in the window. ``think_s`` is their think time in all."""
 
     @classmethod
     def merged(cls, parts: Sequence[LoadEnd]) -> LoadEnd:
@@ -34,7 +37,13 @@ class LoadEnd(Struct, frozen=True):
             all_were_failing=any(part.all_were_failing for part in parts),
             failed_wait_s=max((part.failed_wait_s for part in parts), default=0.0),
             cut_off_s=tuple(age_s for part in parts for age_s in part.cut_off_s),
+            think_s=sum(part.think_s for part in parts),
+            senders=sum(part.senders for part in parts),
         )
+
+    @property
+    def mean_think_s(self) -> float | None:
+        return round(self.think_s / self.senders, 6) if self.senders else None
 
     def hung_requests(self, p99_us: int | None) -> int:
         """Count the cut-off requests that were not ordinary ones in a run with this p99."""

@@ -37,8 +37,9 @@ _RECENT_SECONDS = 3
 class RunTotals:
     """Adds up a run's seconds, in order. The outcome has the requests of the measured window."""
 
-    def __init__(self, started: float, warmup_s: float = 0.0) -> None:
+    def __init__(self, started: float, warmup_s: float = 0.0, *, has_count: bool = False) -> None:
         self.window = MeasuredWindow(started, warmup_s)
+        self._has_count = has_count
         self.requests = 0
         """All requests so far, with those of the warm-up."""
         self._stopped_at: float | None = None
@@ -71,6 +72,12 @@ class RunTotals:
     def warmup_over(self) -> bool:
         return not self.window.is_warming_up_at(self._opening_counted_until)
 
+    @property
+    def _requests_of_window(self) -> int:
+        if self.window.warmup_s:
+            return self._after_opening.requests
+        return self.requests
+
     def add(self, second: SecondCounts) -> SecondSample:
         """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
         is_warmup = self.window.is_warming_up_at(second.start)
@@ -100,6 +107,8 @@ class RunTotals:
         if second.stopped_at is None:  # a locustfile may have stopped its users, and started others
             for sums in (self._opening, self._after_opening, self._members, self._named):
                 sums.reopen_window()
+        if self._has_count:
+            sample = replace(sample, counted=self._requests_of_window)
         if sample.p99_us is not None:
             self._recent_p99_us.append(sample.p99_us)
             self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
@@ -152,6 +161,7 @@ class RunTotals:
             not_started=max(self._not_started, end.never_sent),
             hung_requests=end.hung_requests(p99_us),
             stall_unfinished=end.has_unfinished_stall(p99_us),
+            think_s=end.mean_think_s,
         )
         return replace(outcome, opening=self._opening_metrics(outcome, first_user_at))
 

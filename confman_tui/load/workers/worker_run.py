@@ -141,13 +141,10 @@ class WorkerRun(Run):
             self._clean_up()
 
     def _run_to_end(self, started: float) -> None:
-        plan = self._plan
         gevent.sleep(max(0.0, started - now()))
         environment: Any = self._worker.environment
-        # the workers' requests are due in turn, not all at the same moment
-        turn = self._share.index / (self._share.count * plan.rate) if plan.rate else 0.0
         self._cpu = WorkerCpu(self._share.name)
-        sampling = self._begin_load(started, turn)
+        sampling = self._begin_load(started, self._share.index, self._share.count)
         reporting = [self._spawn(self._report_writes), self._spawn(self._report_status)]
         self._stop_requested.wait(self._window.seconds_left(now()))
         end = self._drain_and_stop(environment, sampling, self._worker.stop)
@@ -160,7 +157,7 @@ class WorkerRun(Run):
             self._take_sample(end, last=True)
         self._flush_writes()
         locust_hacks.send_stats(self._worker)
-        load_end = self._recorder.load_end(end.at, self._context)
+        load_end = self._load_end(end.at)
         self._worker.send(
             WorkerDrained(self.number, end.at + self._offset_s, self._requests, self.requests_in_locust_stats, load_end)
         )

@@ -59,6 +59,17 @@ class RunParameters:
         editable=Editable("such as 30 or 2m", "per scenario"),
     )
     """The length of a run in seconds; None: the scenario's duration or, in a series of runs, ``step_s``."""
+    count: int | None = _option(
+        "--count N",
+        BENCH_OR_SWEEP,
+        "requests of each run after any warm-up, over all users, failed ones included; the run ends with the last "
+        "response, or sooner at a --duration that is given",
+        values.integer_parser(1, values.MAX_COUNT),
+        initial=None,
+        saved=Saved("count", "{:,} requests", if_unset="none"),
+        editable=Editable("requests of each run", "no limit"),
+    )
+    """The number of requests in a run's measured window; None: as many as fit into its duration."""
     payload_bytes: int = _data_option(
         "--payload SIZE[,SIZE…]",
         LOAD_COMMANDS,
@@ -146,6 +157,8 @@ class UsedParameters:
 
     rate: float | None = None
     """The initial rate of an open loop in requests per second. None: closed loop."""
+    count: int | None = None
+    """How many requests the run was to send; None if only a time or an event was to end it."""
     payload_kind: PayloadKind | None = None
     """The kind of written values; None for a scenario that only reads, and for results of early versions."""
     warmup_s: float = 0.0

@@ -15,6 +15,7 @@ from confman_tui.settings.values.locations import (
     urls,
 )
 from confman_tui.settings.values.numbers import (
+    MAX_COUNT,
     MAX_RATE,
     MAX_SWEEP_KEYS,
     MAX_USERS,
@@ -47,6 +48,7 @@ from confman_tui.settings.values.times import parse_past_time, probe_interval_pa
 
 __all__ = [
     "FALSE",
+    "MAX_COUNT",
     "MAX_RATE",
     "MAX_SWEEP_KEYS",
     "MAX_USERS",

@@ -11,6 +11,7 @@ from confman_tui.core.sizes import KB, MAX_PAYLOAD, MB
 from confman_tui.settings.values.input_text import normalise_input, quote_input
 
 MAX_USERS = 100_000
+MAX_COUNT = 100_000_000
 MIN_RATE, MAX_RATE = 0.5, 100_000.0
 """The limits of ``--rate``, in requests per second."""
 MAX_SWEEP_KEYS = 100_000

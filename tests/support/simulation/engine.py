@@ -112,11 +112,12 @@ class _Run:
         self._history = history
         self._context = RunContext(plan, board, history)
         self._recorder = Recorder(self.began, simulated_now, plan.warmup_s)
-        self._totals = RunTotals(self.began, plan.warmup_s)
+        self._totals = RunTotals(self.began, plan.warmup_s, has_count=plan.count is not None)
         self._seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
         self._standstills = StandstillDetector(self.began)
         self._random = random.Random(0)
         self._stop_requested = asyncio.Event()
+        self._has_reached_count = False
         self._rate_changed = asyncio.Event()
         self._next_in_line = asyncio.Lock()
         self._stop_within_s = inf
@@ -159,7 +160,10 @@ class _Run:
         if self._recorder.pending_requests or simulated_now() - self._recorder.second_start >= 0.001:
             self._take_sample()
         load_end = self._recorder.load_end(simulated_now(), context)
-        return self._totals.outcome(simulated_now(), load_end, stopped_early=self._stop_requested.is_set())
+        if context.quota is not None:
+            load_end = context.quota.with_think_time(load_end)
+        stopped_early = self._stop_requested.is_set() and not self._has_reached_count
+        return self._totals.outcome(simulated_now(), load_end, stopped_early=stopped_early)
 
     async def _end_window(self, at):
         context = self._context
@@ -200,9 +204,13 @@ class _Run:
                 due = None if context.schedule is None else await self._wait_until_due()
                 if context.stopping:
                     return
+                if context.quota is not None and not context.quota.take(user.number, due or simulated_now()):
+                    return
                 failure = await self._send_next_request(user, due)
                 if context.schedule is None:
                     think_s = self._random.uniform(*self._plan.wait_s)
+                    if context.quota is not None:
+                        context.quota.note_think_time(user.number, simulated_now(), think_s)
                     await asyncio.sleep(think_s if failure is None else max(think_s, BACK_OFF_S))
         finally:
             context.stalls.on_user_stopped(user.number, simulated_now())
@@ -250,6 +258,10 @@ class _Run:
                 context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
             took_ms = (ended - started) * 1000
             self._recorder.on_request(LOCUST_ROWS[kind][0], took_ms, failure, late_us, node, began=due or started)
+            if context.quota is not None and context.quota.end_request(due or started):
+                self._recorder.end_window(ended)
+                self._has_reached_count = True
+                self._stop_requested.set()
         return failure
 
 

@@ -18,6 +18,7 @@ from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
+from confman_tui.load.request_quota import share_of_count
 from confman_tui.load.run import STOP_GRACE_S, EngineDefect, longest_request_s, spawn_rate, user_class
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import Master
@@ -142,6 +143,7 @@ class DistributedRun(BaseRun):
                 if self._emitter is not None:
                     self._emitter.leave(worker.name)
                     self._emitter.emit_complete()
+                self._stop_if_no_worker_sends()
             case RunBroken(error=error, defect=defect):
                 # this affects one worker only: the others may be all right
                 sentence = f"{worker.name}: {sanitize_own_text(error)}"
@@ -162,7 +164,11 @@ class DistributedRun(BaseRun):
             self._workers.remove(worker)
         if self._emitter is not None:
             self._emitter.lose(worker.name)
-        if not self._workers:
+        self._stop_if_no_worker_sends()
+
+    def _stop_if_no_worker_sends(self) -> None:
+        """Only the workers know when a run with a count is over: each ends after its own share."""
+        if all(worker.drained is not None for worker in self._workers):
             self._stop_requested.set()
 
     def on_trouble(self, message: str) -> None:
@@ -210,6 +216,8 @@ class DistributedRun(BaseRun):
         first_user = 0
         for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
             part = replace(plan, rate=self._rate_for_users(plan.rate, users)) if plan.rate is not None else plan
+            if plan.count is not None:
+                part = replace(part, count=share_of_count(plan.count, first_user, users, plan.users))
             share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
             observed = self._history is not None
             self._report_checkers[worker.id] = WorkerReportChecker(share, plan)
@@ -251,7 +259,9 @@ class DistributedRun(BaseRun):
         # the targets may have changed while the workers got ready
         self.set_targets(self._board.current)
         started = now() + _BEGIN_LEAD_S
-        emitter = self._emitter = SampleEmitter(started, plan.warmup_s, self._publish_sample, self._fail)
+        has_count = plan.count is not None
+        emitter = SampleEmitter(started, plan.warmup_s, self._publish_sample, self._fail, has_count=has_count)
+        self._emitter = emitter
         for worker in self._workers:
             emitter.join(worker.name)
             self._master.send(worker, BeginRun(started))

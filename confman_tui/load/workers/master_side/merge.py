@@ -117,10 +117,12 @@ class SampleEmitter(SecondsMerger):
         warmup_s: float,
         on_sample: Callable[[SecondSample], None],
         on_error: Callable[[BaseException], None],
+        *,
+        has_count: bool = False,
     ) -> None:
         """``on_error`` receives the errors raised by ``on_sample`` or while adding up."""
         super().__init__(started)
-        self.totals = RunTotals(started, warmup_s)
+        self.totals = RunTotals(started, warmup_s, has_count=has_count)
         self._on_sample = on_sample
         self._on_error = on_error
         self._last_emitted = ThreadMoment.now()

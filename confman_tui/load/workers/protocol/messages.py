@@ -39,7 +39,7 @@ from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 
-PROTOCOL = 19
+PROTOCOL = 20
 """The protocol version; increase it whenever the form of a message changes."""
 
 MAX_WRITES_PER_REPORT = 2_000
@@ -180,7 +180,7 @@ class PrepareRun(msgspec.Struct, frozen=True, tag=True):
 
     run: Number
     plan: RunPlan
-    """The run's plan with this worker's share of the rate, and without the fields that only the master needs."""
+    """The run's plan with this worker's share of the rate and the count, without what only the master needs."""
     share: WorkerShare
     targets: Targets
     observed: bool

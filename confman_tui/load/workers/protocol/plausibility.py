@@ -26,7 +26,7 @@ from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, safe_line
 from confman_tui.measurement.plan import RunPlan
-from confman_tui.settings.values import MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
+from confman_tui.settings.values import MAX_COUNT, MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, MAX_WARMUP_KEYS, WRITE_KINDS, OperationKind
 
 MAX_CLOCK_ERROR_S = 5.0
@@ -205,6 +205,7 @@ def _has_plausible_limits(plan: RunPlan) -> bool:
     return (
         1 <= plan.users <= MAX_USERS
         and 0 <= (plan.duration_s or 0.0) <= _MAX_RUN_S
+        and 0 <= (plan.count or 0) <= MAX_COUNT
         and 0 <= plan.warmup_s <= _MAX_RUN_S
         and 1 <= plan.payload_bytes <= MAX_PAYLOAD
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)

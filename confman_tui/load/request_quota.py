@@ -1,0 +1,72 @@
+"""Ends a run with ``--count`` after exactly so many requests.
+
+Each process has a quota: the whole count or, with workers, its share. A user takes one from it just before it sends a
+request of the measured window, and sends nothing more once it is used up. The window ends when as many have ended.
+
+One request is one entry in the results, whatever became of it. Its redirects and logins are part of it. The read that
+follows a compare-and-swap's conflict is a request of its own, and so is one that a plug-in could not build.
+"""
+
+from __future__ import annotations
+
+from math import inf
+
+from msgspec import structs
+
+from confman_tui.load.metrics.load_end import LoadEnd
+from confman_tui.measurement.window import MeasuredWindow
+
+
+class RequestQuota:
+    """The requests that one process's users may send, and their think time. Used on the users' thread."""
+
+    def __init__(self, count: int) -> None:
+        self.count = count
+        self._think_s = 0.0
+        """The think time of all users in the window. What follows a user's last request is left out."""
+        self._senders: set[int] = set()
+        """The numbers of the users that have sent a request in the window."""
+        self._taken = 0
+        self._ended = 0
+        self._window = MeasuredWindow(inf)
+        self._latest_think_s: dict[int, float] = {}
+
+    def begin(self, window: MeasuredWindow) -> None:
+        self._window = window
+
+    def take(self, user: int, began: float) -> bool:
+        """Return whether the user may send a request that begins, or was due, at this time. A warm-up's are free."""
+        if began < self._window.warmup_requests_before:
+            return True
+        if self._taken == self.count:
+            return False
+        self._taken += 1
+        self._senders.add(user)
+        self._think_s += self._latest_think_s.pop(user, 0.0)
+        return True
+
+    def note_think_time(self, user: int, at: float, seconds: float) -> None:
+        """Note that a user begins to think. The part that lies in the warm-up does not count."""
+        in_warmup_s = max(0.0, self._window.start - at)
+        self._latest_think_s[user] = max(0.0, seconds - in_warmup_s)
+
+    def end_request(self, began: float) -> bool:
+        """Note the end of a request that `take` has allowed, and return whether it was the last one."""
+        if began < self._window.warmup_requests_before:
+            return False
+        self._ended += 1
+        return self._ended == self.count
+
+    def with_think_time(self, load_end: LoadEnd) -> LoadEnd:
+        return structs.replace(load_end, think_s=self._think_s, senders=len(self._senders))
+
+
+def share_of_count(count: int, users_before: int, own_users: int, all_users: int) -> int:
+    """Return a worker's part of the count, in proportion to its users. The parts of all workers add up to the count.
+
+    Example: three workers have 2, 2 and 1 users. They get 3, 3 and 1 of 7 requests, and 1, 0 and 0 of a single one."""
+
+    def count_of_first(users: int) -> int:
+        return (count * users + all_users - 1) // all_users
+
+    return count_of_first(users_before + own_users) - count_of_first(users_before)
