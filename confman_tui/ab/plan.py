@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from math import inf
+from statistics import fmean
 
 from confman_tui.ab.build_files import FileDigests
 from confman_tui.ab.fingerprint import SideIdentity, differences_between, fingerprints_of
@@ -28,6 +30,7 @@ from confman_tui.settings.sources.origins import Rank
 
 DEMO_WARMUP_S = 2.0
 _START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0
+_REQUEST_S = 0.01
 """Rough times for the first estimate; later ones use the samples' own."""
 _SESSION_FLAGS = ("config", "output-dir", "label", "theme")
 _CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *CLUSTER_FLAGS)
@@ -59,7 +62,7 @@ class ExperimentPlan:
     def estimated_sample_s(self) -> float:
         settings = self.sides["A"].settings
         rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
-        loads = [settings.duration_s or one.duration_s for one in _scenarios_of(settings)] or [rounds * _DRILL_ROUND_S]
+        loads = [_estimated_load_s(settings, one) for one in _scenarios_of(settings)] or [rounds * _DRILL_ROUND_S]
         return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in loads)
 
 
@@ -204,6 +207,14 @@ def _for_one_sample(settings: Settings, warmup_s: float | None) -> Settings:
         rate_steps=(),
         payload_steps=(),
     )
+
+
+def _estimated_load_s(settings: Settings, scenario: Scenario) -> float:
+    if settings.count is None:
+        return settings.duration_s or scenario.duration_s
+    seconds_per_request = _REQUEST_S + fmean(scenario.wait_s)
+    rate = settings.rate or scenario.rate or (settings.users or scenario.users) / seconds_per_request
+    return min(settings.count / rate, settings.duration_s or inf)
 
 
 def _scenarios_of(settings: Settings) -> list[Scenario]:

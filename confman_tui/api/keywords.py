@@ -119,6 +119,7 @@ class RunKeywords(_RunAndDrillKeywords, _RunAndCapacityKeywords, total=False):
     """The keywords of `Cluster.run`."""
 
     duration: FlagValue
+    count: FlagValue
     entries: FlagValue
     fresh: bool | None
     faults: FlagValue
@@ -178,6 +179,7 @@ class ExperimentKeywords(TypedDict, total=False):
     users: FlagValue
     rate: FlagValue
     duration: FlagValue
+    count: FlagValue
     warmup: FlagValue
     reads: FlagValue
     writes: FlagValue

@@ -153,6 +153,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The measured duration in seconds. While the run is in progress, the planned one, or None if it has no limit."""
     final_wait_s: float = 0.0
     """The part of ``duration_s`` in which the run only waited for its last responses."""
+    count: int | None = None
+    """How many requests the run was to send (``--count``); None if it had no such limit."""
     payload_bytes: int | None = None
     workload: str = ""
     """A description of the workload file or preset that the run used; empty if it used none."""

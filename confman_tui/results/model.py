@@ -527,6 +527,7 @@ class RunSeries:
     scenarios: tuple[str, ...]
     tier: str
     step_s: float
+    """0 if only a count ended the runs."""
     wanted: tuple[int, ...]
     """The planned values of the varied setting, one per step, in order."""
     points: tuple[SeriesPoint, ...]

@@ -61,6 +61,7 @@ COMMAND_LINE = click.Command(
 _FLAG_SYNONYMS = {
     **dict.fromkeys(("time", "run-time", "length", "period"), "duration"),
     **dict.fromkeys(("clients", "concurrency", "connections", "threads", "vus"), "users"),
+    **dict.fromkeys(("iterations", "number", "requests", "total"), "count"),
     **dict.fromkeys(("qps", "rps", "throughput"), "rate"),
     **dict.fromkeys(("endpoint", "servers", "url", "urls"), "nodes"),
     **dict.fromkeys(("val-size", "value-size"), "payload"),

@@ -24,6 +24,7 @@ from confman_tui.settings.options import BY_NAME, Settings
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.load import CAPACITY_SCENARIO
 from confman_tui.settings.options.results import format_of_file
+from confman_tui.settings.request_count import resolve_count
 from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.workload_file import load_workload
@@ -37,7 +38,7 @@ FLAGS_THAT_WRITE_DATA = (
 )
 _RUN_FLAGS = (
     *("demo", "launch", "scenario", "fresh", "users", "rate", "reads", "duration", "payload", "nodes", "host"),
-    *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload", "locustfile"),
+    *("step", "warmup", "repeat", "entries", "threshold", "faults", "seed", "workload", "locustfile", "count"),
 )
 
 
@@ -61,6 +62,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     resolve_demo_timing(draft)
     draft.settings = replace(draft.settings, demo_relay=_needs_relay(draft.settings))
     draft.settings = replace(draft.settings, poll_alert_s=min(draft.settings.poll_alert_s, draft.settings.poll_s))
+    resolve_count(draft)
     _resolve_series(draft)
     _resolve_thresholds(draft)
     _resolve_seed_for_random_faults(draft)
@@ -326,7 +328,7 @@ def _resolve_series(draft: SettingsDraft) -> None:
             )
     if draft.given_as_flag("step") and draft.given_as_flag("duration"):
         raise UsageError("--step and --duration both give the length of a step; leave one of the two out")
-    if draft.rank("step") >= draft.rank("duration"):
+    if draft.settings.count is None and draft.rank("step") >= draft.rank("duration"):
         draft.settings = replace(draft.settings, duration_s=None)
 
 

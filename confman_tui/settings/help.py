@@ -93,7 +93,7 @@ _CONNECTION_FLAGS = ("nodes", "api-key", "user", "ca-file", "cert", "key", "from
 _COMMON_FLAGS = {
     BENCH: (
         *("demo", "launch", "nodes", "headless", "scenario", "locustfile"),
-        *("users", "duration", "rate", "faults", "threshold"),
+        *("users", "duration", "count", "rate", "faults", "threshold"),
     ),
     DRILL: ("demo", "nodes", "api-key", "allow-faults", "fault", "rounds", "max-unavailable", "label", "json"),
     CAPACITY: ("demo", "nodes", "scenario", "workload", "threshold", "step", "max-rate", "workers", "label", "json"),
@@ -122,6 +122,7 @@ _SHORT_HELP = {
     "scenario": "such as write-10u; all: the default scenarios",
     "users": "concurrent users; a list (1,10,50) runs a series",
     "duration": "length of a run, such as 30s or 2m",
+    "count": "number of requests of a run, such as 100",
     "payload": "size of a written value, such as 1KB",
     "rate": "requests per second (open loop)",
     "faults": "such as 'kill leader @10s for 8s'",

@@ -88,11 +88,12 @@ def _not_for_cluster(settings: Settings) -> Iterator[str]:
 
 
 def _not_for_load(settings: Settings) -> Iterator[str]:
+    has_timed_steps = settings.stepped_parameters and settings.duration_s is None and settings.count is None
     applies = {
         ("rounds", "fault", "max-unavailable"): not settings.traits.offers_every_run,
         ("max-rate", "entries"): not settings.traits.offers_every_run,
         ("rounds",): settings.fault != ROLLING_RESTART,
-        ("step",): settings.traits.searches_rate or (settings.stepped_parameters and settings.duration_s is None),
+        ("step",): settings.traits.searches_rate or has_timed_steps,
         ("seed",): (settings.faults or "").startswith("random:"),
         ("master-bind",): settings.workers or settings.expect_workers,
         ("namespace",): settings.read_only,

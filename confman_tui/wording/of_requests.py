@@ -19,7 +19,7 @@ from confman_tui.results.client_findings import (
     RequestsThrottled,
 )
 from confman_tui.results.findings import LocustfileProblem, LocustfileRan
-from confman_tui.results.reasons.statements import NeverSent, NoSuccess, RequestsHung, SearchThrottled
+from confman_tui.results.reasons.statements import CountNotReached, NeverSent, NoSuccess, RequestsHung, SearchThrottled
 from confman_tui.wording.base import (
     Advice,
     AdviceContext,
@@ -47,6 +47,13 @@ class LongestStallWording(NoteWording[LongestStall]):
 
     def sentence(self, found: LongestStall, names: NodeNames) -> str:
         return ClientStall(found.max_s, found.users, found.is_lower_bound).value_text
+
+
+class CountNotReachedWording(Wording[CountNotReached]):
+    advice = Advice("count not reached", "raise --duration, or leave it out")
+
+    def sentence(self, found: CountNotReached, names: NodeNames) -> str:
+        return f"the duration was over after {found.sent:,} of {counted(found.count, 'request')}"
 
 
 class NeverSentWording(Wording[NeverSent]):

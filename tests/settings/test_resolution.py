@@ -122,6 +122,7 @@ _TEXTS = {
     "workload": "ycsb-a",
     "locustfile": __file__,
     "duration": "3s",
+    "count": "100",
     "step": "4s",
     "warmup": "2s",
     "repeat": "5",

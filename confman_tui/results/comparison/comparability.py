@@ -223,7 +223,8 @@ def _join_values(values: Sequence[str]) -> str:
 
 
 def _mean_duration(runs: Sequence[Manifest]) -> float | None:
-    timed = (run for run in runs if not run.objective and run.kind is not RunKind.DRILL)
+    """Leave out the runs with a count, whose length is a result and not a setting."""
+    timed = (run for run in runs if run.count is None and not run.objective and run.kind is not RunKind.DRILL)
     return _mean([run.duration_s and run.duration_s - run.final_wait_s for run in timed])
 
 

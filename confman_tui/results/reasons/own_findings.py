@@ -23,6 +23,7 @@ from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.reasons.statements import (
+    CountNotReached,
     GeneratorWasLimit,
     NeverSent,
     NoRateSustained,
@@ -80,6 +81,8 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
         )
     if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
         yield Finding.of_statement(EXIT_OK, StoppedEarly(seconds=run.duration_s))
+    if run.count is not None and outcome.requests < run.count and not (outcome.stopped_early or outcome.invalid):
+        yield Finding.of_statement(EXIT_OK, CountNotReached(sent=outcome.requests, count=run.count))
     yield from _uncounted_request_findings(run)
     if run.trend is not None:
         yield Finding.of_statement(EXIT_OK, NotSteady(run.trend))

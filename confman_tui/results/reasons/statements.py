@@ -34,6 +34,12 @@ class NeverSent(Statement, frozen=True):
     due: int
 
 
+class CountNotReached(Statement, frozen=True):
+    kind = "count_not_reached"
+    sent: int
+    count: int
+
+
 class RequestsHung(Statement, frozen=True):
     kind = "requests_hung"
     count: int

@@ -40,7 +40,7 @@ def check_faults(settings: Settings) -> None:
         steps = bool(settings.user_steps or settings.rate_steps or settings.payload_steps)
         lengths = [planned_duration_s(settings, settings.scenario(name).duration_s) for name in settings.scenario_names]
         if steps:
-            lengths = [settings.duration_s or settings.step_s]
+            lengths = [step_duration_s(settings, settings.step_s)]
     for length in lengths:
         ends_s = None if length is None else settings.warmup_s + length
         schedule = faults_of_run(settings, node_count=nodes, is_local_cluster=settings.demo, ends_s=ends_s)
@@ -68,10 +68,20 @@ def _check_fault_commands(settings: Settings, fault_methods: FaultInjectionMetho
 
 
 def planned_duration_s(settings: Settings, scenario_s: float) -> float | None:
-    """Return ``--duration`` or else the scenario's duration; None if only the schedule's step ``end`` ends the run."""
+    """Return ``--duration`` or else the scenario's duration; None if only a count or the schedule's step ``end`` ends
+    the run."""
+    if settings.count is not None:
+        return settings.duration_s
     if settings.duration_s is None and settings.faults is not None and ends_the_run(parse(settings.faults)):
         return None
     return settings.duration_s or scenario_s
+
+
+def step_duration_s(settings: Settings, usual_s: float) -> float | None:
+    """Return the length of a step of a series or sweep; None if only a count ends it."""
+    if settings.count is not None:
+        return settings.duration_s
+    return settings.duration_s or usual_s
 
 
 def faults_of_run(settings: Settings, *, node_count: int, is_local_cluster: bool, ends_s: float | None) -> Schedule:

@@ -37,6 +37,7 @@ _given_notices = WeakKeyDictionary[Session, set[str]]()
 def reject_unsupported_locustfile_options(plan: RunPlan, settings: Settings) -> None:
     unsupported = {
         "--rate": plan.rate is not None,
+        "--count": plan.count is not None,
         "--expect-workers": settings.expect_workers,
         f"--routing {plan.routing}": plan.routing is not Routing.HEALTHY,
         "--writes": plan.writes is not None,

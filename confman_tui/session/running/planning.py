@@ -34,7 +34,8 @@ class SeriesStep:
     """For example ``step 3 of 4``."""
     stem: str
     """The base name of the step's files, without the tier prefix."""
-    duration_s: float
+    duration_s: float | None
+    """None if only the count ends the step."""
     users: int | None = None
     payload_bytes: int | None = None
     prepare: Callable[[], Awaitable[None]] | None = None
@@ -83,6 +84,7 @@ def _with_step(settings: Settings, step: SeriesStep) -> Settings:
         payload_bytes=step.payload_bytes or settings.payload_bytes,
         rate=settings.rate if step.rate is None else step.rate,
         warmup_s=step.warmup_s or settings.warmup_s,
+        count=settings.count if step.search is None else None,
     )
 
 
@@ -151,7 +153,22 @@ def _paced_rate(plan: RunPlan) -> float:
 
 
 def planned_writes(plan: RunPlan) -> float:
-    """Estimate how many writes a run makes at most, from its rate or think time. A run with neither has no known speed,
-    so count only the writes that it could make at full speed between being told to stop and stopping."""
-    seconds = plan.warmup_s + (plan.duration_s or MAX_STOP_DELAY_S) if _paced_rate(plan) else MAX_STOP_DELAY_S
-    return max_write_rate(plan) * seconds
+    """Estimate how many writes a run makes at most, from its count, rate or think time. Without them its speed is
+    unknown, so count only the writes that it could make at full speed between being told to stop and stopping."""
+    if _paced_rate(plan):
+        return max_writes(plan, MAX_STOP_DELAY_S)
+    if plan.count is not None and plan.duration_s is None:
+        return plan.write_share * plan.count
+    return max_writes(replace(plan, warmup_s=0.0, duration_s=MAX_STOP_DELAY_S), MAX_STOP_DELAY_S)
+
+
+def max_writes(plan: RunPlan, open_ended_s: float) -> float:
+    """Estimate a run's writes at its highest rate. One with neither duration nor count lasts ``open_ended_s``."""
+    rate = max_write_rate(plan)
+    if plan.count is None:
+        in_window = rate * (plan.duration_s or open_ended_s)
+    elif plan.duration_s is None:
+        in_window = plan.write_share * plan.count
+    else:
+        in_window = min(plan.write_share * plan.count, rate * plan.duration_s)
+    return rate * plan.warmup_s + in_window

@@ -17,7 +17,7 @@ from confman_tui.session.cluster_access.token_expiry import expiry_warning
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import check_gateway_streams, planned_watchers_and_leases
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
-from confman_tui.session.running.planning import max_write_rate, planned_writes
+from confman_tui.session.running.planning import max_writes, planned_writes
 from confman_tui.session.running.runs import schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
 from confman_tui.session.running.seeding import require_consistent_members
@@ -199,8 +199,8 @@ async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
 
 
 def _permanent_bytes_of_writes(session: Session, plan: RunPlan) -> int:
-    seconds = plan.warmup_s + (plan.duration_s or 60 * _OPEN_ENDED_RUN_MINUTES)
-    return session.cluster.dataset.permanent_space.bytes_of_writes(plan, max_write_rate(plan) * seconds)
+    writes = max_writes(plan, 60 * _OPEN_ENDED_RUN_MINUTES)
+    return session.cluster.dataset.permanent_space.bytes_of_writes(plan, writes)
 
 
 def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
@@ -218,7 +218,7 @@ def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_key
         written += _permanent_bytes_of_writes(session, plan)
     if seeded + written:
         volume.check(session.settings, session.confirmed_bytes, seeded + written)
-    open_ended = written and any(plan.duration_s is None for plan in plans)
+    open_ended = written and any(plan.duration_s is None and plan.count is None for plan in plans)
     space.warn(
         seeded + written + (0 if dataset.seeded else space.bytes_of_values(tier_keys, usual)),
         f" for every {_OPEN_ENDED_RUN_MINUTES} minutes of load" if open_ended else "",

@@ -17,6 +17,7 @@ from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
+from confman_tui.session.running.fault_plan import step_duration_s
 from confman_tui.session.running.planning import SeriesStep, effective_settings, plan_for
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import run_scenario
@@ -155,7 +156,7 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     check_volume(session, scenario_names=(scenario.name,))
     kind, wanted = _series_kind_and_values(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
-    length = settings.duration_s or settings.step_s
+    length = step_duration_s(settings, settings.step_s) or 0.0
     tier = session.cluster.dataset.tier.name
     manifest = {"protocol": session.cluster.found.access_for(scenario.workload).protocol}
     with SeriesSaver(session, RunSeries(kind, (scenario.name,), tier, length, wanted, ()), manifest) as saver:
@@ -191,7 +192,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
         value: SeriesStep(
             label=_step_label(number, len(wanted), step_value_text(kind, value) if of_payloads else ""),
             stem=step_file_stem(kind, scenario.name, value),
-            duration_s=settings.duration_s or settings.step_s,
+            duration_s=step_duration_s(settings, settings.step_s),
             users=value if kind is SeriesKind.USERS else settings.users,
             rate=value if kind is SeriesKind.RATE else None,
             payload_bytes=value if of_payloads else None,
@@ -222,7 +223,7 @@ async def run_sweep(session: Session) -> None:
     possible here, and ClusterError without a leader or if writes fail."""
     refuse_writes(session.settings.read_only, SWEEP_SCENARIOS)
     session.stops.begin_activity()
-    step = SeriesStep("", "", DEFAULT_SWEEP_RUN_S)
+    step = SeriesStep("", "", None if session.settings.count else DEFAULT_SWEEP_RUN_S)
     check_volume(session, command=SWEEP)
     dataset, sizes = session.cluster.dataset, session.settings.entries
     held = await session.cluster.count_keys() or 0
@@ -251,7 +252,7 @@ async def _run_sweep_steps(session: Session) -> None:
     tier has too many keys or a step needs too much memory. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     sizes = settings.entries
-    length = settings.duration_s or DEFAULT_SWEEP_RUN_S
+    length = step_duration_s(settings, DEFAULT_SWEEP_RUN_S) or 0.0
     tier = session.cluster.dataset.tier.name
     with SeriesSaver(session, RunSeries(SeriesKind.ENTRIES, SWEEP_SCENARIOS, tier, length, sizes, ())) as saver:
         try:
@@ -326,7 +327,8 @@ async def _measure_sweep_step(
 
         stem = step_file_stem(SeriesKind.ENTRIES, name, key_count)
         runs = len(sweep.wanted) * len(sweep.scenarios)
-        step = SeriesStep(label, stem, sweep.step_s, prepare=prepare, faults=False, kind=sweep.kind, planned_steps=runs)
+        length_s = sweep.step_s or None
+        step = SeriesStep(label, stem, length_s, prepare=prepare, faults=False, kind=sweep.kind, planned_steps=runs)
         result = await run_scenario(session, scenario, step)
         if result is None:
             return tuple(results)

@@ -20,6 +20,8 @@ def why_load_is_fixed(plan: RunPlan, *, is_step: bool, is_repeat: bool) -> str:
         return "A drill keeps its users, so that its rounds can be compared."
     if is_repeat:
         return "Repeats keep their users, so that they measure the same load."
+    if plan.count is not None:
+        return "A run with a count keeps its users, so that its time is that of one load."
     if plan.file_sets_users:
         return "This locustfile sets the number of users, by a load shape or by fixed counts."
     if plan.scenario in WATCHER_OR_LEASE_PER_USER:
