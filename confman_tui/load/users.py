@@ -227,7 +227,7 @@ class ConfmanUser(FastHttpUser):
         shared.in_flight[number] = started
         shared.stalls.on_request_sent(number, started)
         limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
-        late_s = schedule.record_start(due, started) if schedule is not None and due is not None else None
+        late_s = schedule.record_start(due, started) if schedule is not None and due is not None else 0.0
         if write is not None:
             self.write = write
             write.started = started
@@ -235,7 +235,7 @@ class ConfmanUser(FastHttpUser):
                 shared.history.started(started)
         self.node = node
         self.due = due or 0.0
-        self.late_s = late_s or 0.0
+        self.late_s = late_s
         self._begun_unix_time = time.time()
         self.begun = time.perf_counter()
 

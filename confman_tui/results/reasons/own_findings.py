@@ -81,8 +81,7 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
         )
     if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
         yield Finding.of_statement(EXIT_OK, StoppedEarly(seconds=run.duration_s))
-    if run.count is not None and outcome.requests < run.count and not (outcome.stopped_early or outcome.invalid):
-        yield Finding.of_statement(EXIT_OK, CountNotReached(sent=outcome.requests, count=run.count))
+    yield from _count_findings(run)
     yield from _uncounted_request_findings(run)
     if run.trend is not None:
         yield Finding.of_statement(EXIT_OK, NotSteady(run.trend))
@@ -93,6 +92,13 @@ def _threshold_findings(run: ScenarioResult, *, has_unmeasured_run: bool) -> Ite
         lacks_data = threshold.state is ThresholdState.UNKNOWN
         if (threshold.failed or threshold.is_in_doubt) and not (has_unmeasured_run and lacks_data):
             yield threshold_finding(threshold)
+
+
+def _count_findings(run: ScenarioResult) -> Iterator[Finding]:
+    """Warn if the duration ended a run before its count. A stop and a lost worker have findings of their own."""
+    outcome = run.outcome
+    if run.count is not None and outcome.requests < run.count and not (outcome.stopped_early or outcome.invalid):
+        yield Finding.of_statement(EXIT_OK, CountNotReached(sent=outcome.requests, count=run.count))
 
 
 def _uncounted_request_findings(run: ScenarioResult) -> Iterator[Finding]:
