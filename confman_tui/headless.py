@@ -71,7 +71,7 @@ def _measurement_printer(settings: Settings) -> Printer:
     """Return the printer of a run, series or drill. With ``--json`` no summary is read, so the log stays."""
     rounds = (settings.rounds or 0) if settings.traits.runs_fault_rounds else 0
     bar = ProgressBar(len(settings.scenario_names), rounds)
-    return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json)
+    return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json, verbose=settings.verbose)
 
 
 class SessionTask(msgspec.Struct, frozen=True):
@@ -305,7 +305,7 @@ def run_experiment(plan: ExperimentPlan, make_local_cluster: MakeLocalCluster, p
     from confman_tui.ab.runner import ExperimentProgress, ExperimentRunner
     from confman_tui.ab.words import sample_text
 
-    output = printer or Printer(sys.stderr)
+    output = printer or Printer(sys.stderr, verbose=plan.settings.verbose)
     printed_samples = 0
 
     def print_progress(progress: ExperimentProgress) -> None:
@@ -315,7 +315,8 @@ def run_experiment(plan: ExperimentPlan, make_local_cluster: MakeLocalCluster, p
         for sample in progress.result.experiment.samples[printed_samples:]:
             printed_samples += 1
             left = f"; {estimated_time(progress.left_s)} left" if progress.left_s and sample.finished else ""
-            output.print_line(f"{progress.place}: {sample_text(progress.result.experiment, sample)}{left}")
+            text = sample_text(progress.result.experiment, sample, names_local_limit=plan.settings.verbose)
+            output.print_line(f"{progress.place}: {text}{left}")
 
     output.print_line(plan.announcement)
     runner = ExperimentRunner(plan, make_local_cluster, print_progress)
@@ -329,7 +330,7 @@ def run_hunt(plan: HuntPlan, make_local_cluster: MakeLocalCluster, printer: Prin
     from confman_tui.hunt.search.runner import HuntProgress, HuntRunner
     from confman_tui.hunt.words import trial_line
 
-    output = printer or Printer(sys.stderr)
+    output = printer or Printer(sys.stderr, verbose=plan.settings.verbose)
     printed_trials = 0
 
     def print_progress(progress: HuntProgress) -> None:
@@ -445,7 +446,9 @@ def run_watch(settings: Settings, make_local_cluster: MakeLocalCluster, run_task
             pages = [page.brief("") for page in pages]
         return CommandOutput.of_pages(dict, lambda: pages, verbose=True)
 
-    return run_task(settings, make_local_cluster, SessionTask(work, output), lines or Printer(sys.stderr))
+    return run_task(
+        settings, make_local_cluster, SessionTask(work, output), lines or Printer(sys.stderr, verbose=settings.verbose)
+    )
 
 
 def run_clean(settings: Settings, make_local_cluster: MakeLocalCluster, run_task: TaskRunner = _run_task) -> int:

@@ -1,14 +1,22 @@
 """The front end without a screen: how a log and a terminal show progress, and what stands before an event's line."""
 
 import io
+from contextlib import redirect_stdout
+
+import pytest
 
 from confman_tui.cluster.health.findings.of_members import SlowFsync
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, Severity
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.core.errors import Bottleneck
 from confman_tui.headless import Printer
 from confman_tui.measurement.saturation import GeneratorBound
+from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.printing.progress_bar import ProgressBar
+from confman_tui.results.command import CommandResult
+from confman_tui.results.thresholds.evaluation import check_value
+from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import (
     FactObserved,
     FaultCaused,
@@ -24,7 +32,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.settings.faults.kinds import FaultKind
-from tests.support.result_samples import START, result, sample
+from tests.support.result_samples import NODES, START, result, sample
 
 
 class Stream(io.StringIO):
@@ -83,6 +91,60 @@ def test_on_a_terminal_a_recurring_problem_has_one_line_and_members_have_their_n
     printer(FaultCaused(Fault(FaultKind.KILL, node, 1.0, "drill")))
     assert stream.getvalue().count("WAL fsync p99") == 2
     assert "kill node-1" in stream.getvalue()
+
+
+def logged(*events, **options):
+    stream = Stream(False)
+    printer = Printer(stream, **options)
+    for event in events:
+        printer(event)
+    return stream.getvalue().splitlines()
+
+
+def test_a_pipe_gets_a_short_line_for_each_run_and_only_the_incidents_that_we_did_not_cause():
+    down = FactObserved(Fact(FactKind.NODE_DOWN, START, NODES[0], None, "refused"))
+    new_term = FactObserved(Fact(FactKind.TERM_ADVANCED, START, NODES[1], 7))
+    kill = FaultCaused(Fault(FaultKind.KILL, NODES[0], START, "schedule"))
+    started = ScenarioStarted("write-10u", START, 10, 60.0, 100, 1024)
+    samples = [SampleRecorded("write-10u", sample(second), None, None) for second in range(40)]
+    first_run = (started, kill, down, new_term, *samples[:29], ScenarioEnded(result()))
+    assert logged(*first_run, started, down, new_term, *samples, with_log=False, verbose=False) == [
+        "write-10u started: 10 users, 60 s, 100 keys",
+        "fault: kill 127.0.0.1:6100 (schedule)",
+        "write-10u passed: 88.0 req/s, p50 34.1 ms, p99 110 ms, 12 failed",
+        "write-10u started: 10 users, 60 s, 100 keys",
+        "cluster: 127.0.0.1:6100 down (refused)",
+        "write-10u: 52%, 88 req/s, p99 110.4 ms, 2 failed",
+    ]
+
+
+@pytest.mark.parametrize(("with_log", "verbose", "times"), [(False, False, 0), (True, False, 1), (True, True, 6)])
+def test_a_suite_says_once_that_this_machine_is_busy_and_each_run_keeps_its_verdict(with_log, verbose, times):
+    bound = GeneratorBound(3, "no core was free", "", bottleneck=Bottleneck.OTHER_PROGRAMS)
+    run = (GeneratorLimitReached("write-10u", START, bound), ScenarioEnded(result(generator_bound=bound)))
+    text = "\n".join(logged(*run * 3, with_log=with_log, verbose=verbose))
+    assert (text.count("this machine is busy"), text.count("passed with warnings")) == (times, 3)
+
+
+@pytest.mark.parametrize(
+    ("stderr_name", "as_json", "verbose", "is_short"),
+    [
+        ("out", False, False, True),
+        ("err", False, False, False),
+        ("out", True, False, False),
+        ("out", False, True, False),
+    ],
+)
+def test_the_exit_code_has_its_whole_reason_unless_the_summary_is_above_it(
+    tmp_path, stderr_name, as_json, verbose, is_short
+):
+    failed = result(thresholds=(check_value(parse("write.p(99)<50ms"), 80_000.0),))
+    with (tmp_path / "out").open("a") as stdout, (tmp_path / stderr_name).open("a") as stderr, redirect_stdout(stdout):
+        printer = Printer(stderr, verbose=verbose)
+        printer.print_result(CommandOutput(dict, lambda: "the summary"), as_json=as_json)
+        printer.print_exit_reasons(CommandResult((failed,)).verdict)
+    reason = "threshold failed" if is_short else "threshold write.p(99)<50ms failed: 80 ms"
+    assert (tmp_path / stderr_name).read_text().endswith(f"confman-tui: exit code 9: write-10u: {reason}\n")
 
 
 def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():

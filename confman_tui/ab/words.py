@@ -184,7 +184,7 @@ def _counts_text(reason: SampleReason) -> str:
     return f"{label} in {' and '.join(counts)}{''.join(not_run)}"
 
 
-def sample_text(experiment: Experiment, sample: ExperimentSample) -> str:
+def sample_text(experiment: Experiment, sample: ExperimentSample, *, names_local_limit: bool = True) -> str:
     """Return each load's main metric in one sample, and the sample's failure or warning."""
     parts = []
     for load in experiment.loads:
@@ -192,4 +192,6 @@ def sample_text(experiment: Experiment, sample: ExperimentSample) -> str:
         value = sample.values_of(load.name).get(load.main_metric)
         parts.append(f"{load.name} {'not measured' if value is None else f'{metric.label} {metric.format(value)}'}")
     verdict = verdict_from_reasons(sample.reasons)
+    if verdict.only_local_limit and not names_local_limit:
+        return f"{', '.join(parts)} ({label_of(verdict.state)})"
     return ", ".join(parts) + (f" ({verdict})" if verdict.reasons else "")

@@ -176,6 +176,14 @@ def write_result(text: str) -> None:
             raise UsageError(f"standard output can't be written: {error.strerror}") from None
 
 
+def is_same_as_stdout(stream: TextIO) -> bool:
+    """Return whether what is written to the stream goes to the same terminal, pipe or file as stdout."""
+    try:
+        return os.path.sameopenfile(stream.fileno(), sys.stdout.fileno())
+    except (AttributeError, OSError, ValueError):  # one of them is closed, or no file
+        return False
+
+
 def try_print(text: str) -> None:
     """Print a line on stdout; a closed or full stream is not an error."""
     with contextlib.suppress(UsageError):

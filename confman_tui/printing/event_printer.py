@@ -13,15 +13,19 @@ from confman_tui.core.clock import now
 from confman_tui.core.text.numbers import minutes_and_seconds
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import terminal_of
+from confman_tui.printing.brief_log import BriefLog, is_news
 from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.printing.event_text import log_line_of
 from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.printing.progress_bar import ProgressBar
+from confman_tui.printing.run_lines import short_ending_line
+from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import (
     DrillResult,
     ElectionMeasured,
     Event,
     FactObserved,
+    GeneratorLimitReached,
     HealthChanged,
     LeftoversFound,
     NoticeGiven,
@@ -35,6 +39,8 @@ from confman_tui.session.events import (
 
 PLAIN_PROGRESS_INTERVAL_S = 5.0
 """Seconds between two progress lines of the same phase or scenario when stderr is not a terminal."""
+_BRIEF_PROGRESS_INTERVAL_S = 30.0
+"""The same without the log, and also the time before the first line: only a long run needs a sign of life."""
 QUIET_PHASES = {Phase.IDLE, Phase.RUNNING, Phase.CLOSED}
 """Phases whose start is not printed, since the surrounding lines are enough."""
 TOPIC_PREFIXES = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUNS: ""}
@@ -61,11 +67,16 @@ def _count_text(event: ProgressMade) -> str:
 class Printer(WarningsOnlyPrinter):
     """Turns all events into lines, or into a progress bar."""
 
-    def __init__(self, stream: TextIO, bar: ProgressBar | None = None, *, with_log: bool = True) -> None:
-        """On a terminal, ``with_log`` keeps the lines that the progress bar and the summary otherwise stand in for."""
-        super().__init__(stream)
+    def __init__(
+        self, stream: TextIO, bar: ProgressBar | None = None, *, with_log: bool = True, verbose: bool = True
+    ) -> None:
+        """``with_log`` keeps the lines that the summary otherwise stands in for."""
+        super().__init__(stream, verbose=verbose)
         self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
-        self._with_log = with_log or self._bar is None
+        self._with_log = with_log
+        self._brief_log = BriefLog()
+        self._said_limits: set[str] = set()
+        """The labels of this machine's limits that a line has named."""
         self._names = NO_NAMES
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
@@ -96,16 +107,27 @@ class Printer(WarningsOnlyPrinter):
             self._names |= names_in(event.health)
         self._print_phase_or_progress(event)
         line = None if isinstance(event, PhaseChanged) else self._log_line_for(event)
-        if line is not None and (self._bar is None or self._with_log or self._bar.is_news(event, line)):
+        self._brief_log.follow(event)
+        if line is not None and self._is_printed(event, line):
             self._print_log_line(event, line)
         if self._bar is not None:
             self._update_bar(self._bar, event, line)
 
+    def _is_printed(self, event: Event, line: EventLine) -> bool:
+        if self._with_log:
+            return True
+        return self._brief_log.shows(event, line) if self._bar is None else is_news(event, line)
+
+    def _is_phase_printed(self, phase: Phase) -> bool:
+        if phase in QUIET_PHASES:
+            return False
+        return self._with_log or (self._bar is None and phase is not Phase.VERIFYING)
+
     def _print_phase_or_progress(self, event: Event) -> None:
         match event:
             case PhaseChanged(phase=phase, detail=detail):
-                if phase not in QUIET_PHASES and self._with_log:
-                    self._printed_at.pop(str(phase), None)
+                self._printed_at.pop(str(phase), None)
+                if self._is_phase_printed(phase):
                     self.print_line(f"{phase}{': ' + detail if detail else ''}")
             case ProgressMade() if self._bar is None:
                 now_s = asyncio.get_running_loop().time()
@@ -141,6 +163,10 @@ class Printer(WarningsOnlyPrinter):
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same
+            case GeneratorLimitReached(bound=bound) if not self._is_limit_to_be_said(bound.bottleneck.label):
+                return None
+            case ScenarioEnded(result) if not (self._verbose and self._with_log):
+                return short_ending_line(result, self._reason_to_be_said(verdict_of(result)))
         names = NO_NAMES if isinstance(event, HealthChanged) else self._names  # its advice may be about an address
         line = log_line_of(event, names, self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
@@ -148,6 +174,20 @@ class Printer(WarningsOnlyPrinter):
         if line is not None and isinstance(event, LeftoversFound):
             return EventLine(line.at, line.glyph, f"{line.text}; `confman-tui clean` removes them", line.topic)
         return line
+
+    def _is_limit_to_be_said(self, label: str) -> bool:
+        """Return whether this limit of the machine is new, and note that it has been said."""
+        is_new = label not in self._said_limits
+        self._said_limits.add(label)
+        return is_new or self._verbose
+
+    def _reason_to_be_said(self, verdict: Verdict) -> str:
+        """Return the reason for a run's last line; nothing if the summary or an earlier line has it."""
+        if not self._with_log:
+            return ""
+        if verdict.only_local_limit and not self._is_limit_to_be_said(verdict.only_local_limit):
+            return ""
+        return verdict.main_label
 
     # -- progress in a log
 
@@ -168,6 +208,10 @@ class Printer(WarningsOnlyPrinter):
 
     def _print_progress(self, label: str, done: float, total: float, suffix: str, now_s: float) -> None:
         share = min(1.0, done / total) if total > 0 else 1.0
-        if now_s - self._printed_at.get(label, -PLAIN_PROGRESS_INTERVAL_S) >= PLAIN_PROGRESS_INTERVAL_S:
+        interval_s = PLAIN_PROGRESS_INTERVAL_S
+        if not self._with_log:
+            interval_s = _BRIEF_PROGRESS_INTERVAL_S
+            self._printed_at.setdefault(label, now_s)
+        if now_s - self._printed_at.get(label, -interval_s) >= interval_s:
             self._printed_at[label] = now_s
             self.print_line(f"{label}: {share:.0%}, {suffix}")

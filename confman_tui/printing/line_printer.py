@@ -8,7 +8,7 @@ import sys
 from typing import TYPE_CHECKING, TextIO
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
-from confman_tui.core.streams import print_last_line, write_result
+from confman_tui.core.streams import is_same_as_stdout, print_last_line, write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.session.monitor_events import Level, NoticeGiven
@@ -23,8 +23,11 @@ _LEVEL_TONES: dict[Level, Tone] = {Level.INFO: "plain", Level.WARNING: "warn", L
 class WarningsOnlyPrinter:
     """Prints on a stream that may be closed at any time. Of the events, it shows only warnings and errors."""
 
-    def __init__(self, stream: TextIO) -> None:
+    def __init__(self, stream: TextIO, *, verbose: bool = True) -> None:
+        """``verbose`` repeats what the result or an earlier line says."""
         self._stream = stream
+        self._verbose = verbose
+        self._has_printed_summary = False
 
     def __call__(self, event: Event) -> None:
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
@@ -47,11 +50,14 @@ class WarningsOnlyPrinter:
             text = output.summary()
         if text:
             write_result(text)
+            self._has_printed_summary = not as_json
 
     def print_exit_reasons(self, verdict: Verdict, names: NodeNames = NO_NAMES) -> None:
+        """Print the exit code with its reasons, in full unless whoever reads this stream has the summary above."""
         from confman_tui.wording.verdicts import exit_code_lines  # slow to import, and a healthy status has none
 
-        for line in exit_code_lines(verdict, names):
+        is_below_summary = self._has_printed_summary and is_same_as_stdout(self._stream)
+        for line in exit_code_lines(verdict, names, below_summary=is_below_summary and not self._verbose):
             self.print_line(f"confman-tui: {line}")
 
     def _print_in_colour(self, text: str, level: Level) -> None:

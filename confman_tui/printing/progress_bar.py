@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.terminal import StyledLine
-from confman_tui.printing.event_line import EventLine, Topic
+from confman_tui.printing.brief_log import is_left_to_summary
+from confman_tui.printing.event_line import EventLine
 from confman_tui.results.formatting import one_line
 from confman_tui.session import events
 from confman_tui.session.events import Event, Level, Phase
@@ -15,23 +16,6 @@ _NARROW_COLUMNS = 100
 _PHASES_WITHOUT_LABEL = (Phase.IDLE, Phase.RUNNING, Phase.DRILL)
 _NEWS_SHOWN_S = 6.0
 """How long the latest fault or change of the cluster stays at the end of the bar."""
-_IN_SUMMARY = (
-    events.ScenarioStarted,
-    events.ScenarioEnded,
-    events.SeriesEnded,
-    events.DrillRoundEnded,
-    events.VerificationEnded,
-    events.RegistersRead,
-    events.ReadsJudged,
-    events.CheckEnded,
-    events.GeneratorLimitReached,
-    events.ThresholdsChanged,
-)
-"""The events that the summary reports, so that their lines would say the same twice."""
-
-
-def _is_left_to_summary(event: Event, line: EventLine) -> bool:
-    return isinstance(event, _IN_SUMMARY) or line.topic in (Topic.CLUSTER, Topic.FAULTS)
 
 
 class ProgressBar:
@@ -58,12 +42,6 @@ class ProgressBar:
         self._share_done = 0.0
         self._news: EventLine | None = None
 
-    def is_news(self, event: Event, line: EventLine) -> bool:
-        """Return whether the event needs a line above the bar. A health problem that comes and goes gets only one."""
-        if isinstance(event, events.HealthChanged) and line.topic is Topic.PROBLEMS:
-            return len(event.recurring) < len(event.raised)
-        return not _is_left_to_summary(event, line)
-
     def follow(self, event: Event, line: EventLine | None = None, count_text: str = "") -> None:
         """Take in an event with its log line and, for `ProgressMade`, its counts as text."""
         match event:
@@ -87,7 +65,7 @@ class ProgressBar:
             case events.SeriesStepEnded(series):
                 self._is_capacity_search = series.capacity is not None
                 self._step_count = len(series.wanted) * len(series.scenarios)
-        if line is not None and line.level is not Level.INFO and _is_left_to_summary(event, line):
+        if line is not None and line.level is not Level.INFO and is_left_to_summary(event, line):
             self._news = line
 
     def _follow_phase(self, event: events.ProgressMade, count_text: str) -> None:

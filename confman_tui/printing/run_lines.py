@@ -29,7 +29,7 @@ from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_
 from confman_tui.results.timeline.incident_text import (
     generator_bound_text,
 )
-from confman_tui.results.verdict import State, verdict_of
+from confman_tui.results.verdict import State, label_of, verdict_of
 from confman_tui.session.events import (
     CheckEnded,
     ConfirmationNeeded,
@@ -54,6 +54,7 @@ from confman_tui.session.events import (
     VerificationEnded,
 )
 from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.wording.base import in_brackets
 from confman_tui.wording.verdicts import late_phantoms_text
 
 _ENDS = {
@@ -150,6 +151,20 @@ def _scenario_ended_line(result: ScenarioResult, names: NodeNames) -> EventLine:
     text = " · ".join(
         [f"{name} {headline_of(result).sentence}", *(note for note in notes if note and note != Reason.STOPPED_EARLY)]
     )
+    return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
+
+
+def short_ending_line(result: ScenarioResult, reason: str) -> EventLine | None:
+    """Return a run's state and speed, with ``reason`` in brackets. A drill's load has none: its rounds have lines."""
+    if result.catalogue_name == DRILL_NAME:
+        return None
+    outcome = result.outcome
+    metrics = [f"{numbers.rate(outcome.rps)} req/s"]
+    if outcome.p50_us is not None:
+        metrics += [f"p50 {numbers.milliseconds(outcome.p50_us)} ms", f"p99 {numbers.milliseconds(outcome.p99_us)} ms"]
+    if outcome.failures:
+        metrics.append(f"{outcome.failures:,} failed")
+    text = f"{result.name} {label_of(verdict_of(result).state)}{in_brackets(reason)}: {', '.join(metrics)}"
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 
 

@@ -140,6 +140,13 @@ class Verdict:
     def bottleneck(self) -> Bottleneck:
         return common_bottleneck(reason.finding.bottleneck for reason in self.reasons)
 
+    @property
+    def only_local_limit(self) -> str:
+        """The label of the one warning if that is about this machine, as when it is busy, and else nothing. Such a
+        limit usually holds for every run of a suite, and is then said once."""
+        is_only_limit = all(reason.word == Reason.GENERATOR_BOUND for reason in self.reasons)
+        return self.main_label if is_only_limit and self.state is State.PASSED_WITH_WARNINGS else ""
+
     def __str__(self) -> str:
         return ": ".join(filter(None, (label_of(self.state.value), self.main_label)))
 

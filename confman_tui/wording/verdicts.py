@@ -19,7 +19,7 @@ from confman_tui.results.reasons.statements import GeneratorWasLimit, NodeLost, 
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import pass_fail_count_text
-from confman_tui.results.verdict import Verdict, VerdictReason, verdict_of
+from confman_tui.results.verdict import Verdict, VerdictReason, finding_label, verdict_of
 from confman_tui.wording.finding_text import finding_text
 
 _SAID_AT_ONCE = (Reason.ABORTED, Reason.INTERRUPTED, Reason.UNHEALTHY)
@@ -43,11 +43,14 @@ def saved_reason_of(finding: Finding, names: NodeNames = NO_NAMES) -> ExitReason
     return ExitReason(finding.exit_code, finding_text(finding, names), finding.word, finding.bottleneck)
 
 
-def exit_code_lines(verdict: Verdict, names: NodeNames = NO_NAMES) -> list[str]:
-    """Return a message for each failure, first the one that decides the exit code; [] if all were said already."""
+def exit_code_lines(verdict: Verdict, names: NodeNames = NO_NAMES, *, below_summary: bool = False) -> list[str]:
+    """Return a message for each failure, first the one that decides the exit code; [] if all were said already.
+    ``below_summary``, which has their sentences, the label of the first is enough."""
     if all(reason.word in _SAID_AT_ONCE for reason in verdict.failures):
         return []
     decides, *others = verdict.failures
+    if below_summary:
+        return [": ".join(filter(None, (f"exit code {decides.code}", decides.part, finding_label(decides.finding))))]
     lines = [f"exit code {decides.code}: {reason_text(decides, names)}"]
     lines += [f"also (by itself exit code {reason.code}): {reason_text(reason, names)}" for reason in others]
     return list(dict.fromkeys(lines))

@@ -65,7 +65,8 @@ async def test_every_view_names_the_same_case_and_files_keep_their_word(plant, c
     for text in texts:
         assert {case.label for case in Bottleneck if case.label in text} == {bottleneck.label}
         assert "generator-bound" not in text
-        assert ("--workers 2" in text) is (bottleneck is Bottleneck.GENERATOR)
+        has_advice = bottleneck is Bottleneck.GENERATOR and text is not ended.stderr
+        assert ("--workers 2" in text) is has_advice
     assert bottleneck.label in report_text(store, [saved], JUNIT)
     figures = json.loads((saved.folder / "run.json").read_text())["figures"]
     assert (figures["verdict"], figures["bottleneck"]) == ("generator-bound", bottleneck)

@@ -1,0 +1,59 @@
+"""Chooses the events that get a line of a headless command that ends with a summary, which tells of the rest."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.injected_fault import BY_OTHERS
+from confman_tui.cluster.states import FactKind
+from confman_tui.printing.event_line import EventLine, Topic
+from confman_tui.session import events
+from confman_tui.session.events import Event
+
+_PROGRESS = (events.ScenarioStarted, events.ScenarioEnded, events.DrillRoundEnded, events.FaultCaused)
+_IN_SUMMARY = (
+    *_PROGRESS,
+    events.SeriesEnded,
+    events.VerificationEnded,
+    events.RegistersRead,
+    events.ReadsJudged,
+    events.CheckEnded,
+    events.GeneratorLimitReached,
+    events.ThresholdsChanged,
+)
+"""The events that the summary reports, so that their lines would say the same twice."""
+_STEPS_OF_AN_ELECTION = (
+    FactKind.TERM_ADVANCED,
+    FactKind.ELECTED,
+    FactKind.LEADER_SERVING,
+    FactKind.FOLLOWS_DEAD_LEADER,
+    FactKind.FORMER_LEADER,
+)
+
+
+def is_left_to_summary(event: Event, line: EventLine) -> bool:
+    return isinstance(event, _IN_SUMMARY) or line.topic is Topic.CLUSTER
+
+
+def is_news(event: Event, line: EventLine) -> bool:
+    """Return whether the event needs a line even beside a progress bar. A problem that comes and goes gets only one."""
+    if isinstance(event, events.HealthChanged) and line.topic is Topic.PROBLEMS:
+        return len(event.recurring) < len(event.raised)
+    return not is_left_to_summary(event, line)
+
+
+class BriefLog:
+    """The lines of a pipe, which has no progress bar: the news, the progress, and incidents that we did not cause."""
+
+    def __init__(self) -> None:
+        self._has_injected_in_run = False
+
+    def follow(self, event: Event) -> None:
+        if isinstance(event, events.ScenarioStarted):
+            self._has_injected_in_run = False
+        elif isinstance(event, events.FaultCaused) and event.fault.by != BY_OTHERS:
+            self._has_injected_in_run = True
+
+    def shows(self, event: Event, line: EventLine) -> bool:
+        if line.topic is not Topic.CLUSTER:
+            return isinstance(event, _PROGRESS) or is_news(event, line)
+        is_step = isinstance(event, events.FactObserved) and event.fact.kind in _STEPS_OF_AN_ELECTION
+        return not (is_step or self._has_injected_in_run)
