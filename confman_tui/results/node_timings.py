@@ -41,16 +41,26 @@ def node_timings_of(result: ScenarioResult) -> NodeTimings:
 
 
 def median_timings(runs: Sequence[NodeTimings]) -> NodeTimings:
-    values_by_name = {name: [run[name] for run in runs if name in run] for name in TIMING_LABELS}
-    return {name: median(values) for name, values in values_by_name.items() if values}
+    """Return each timing's median over the runs that have it."""
+    medians = {}
+    for name in TIMING_LABELS:
+        values = [run[name] for run in runs if name in run]
+        if values:
+            medians[name] = median(values)
+    return medians
 
 
 def node_busy_applying(result: ScenarioResult) -> tuple[str, float] | None:
-    """Return the node that applied for the largest share of a run, and that share, if it is above the limit."""
-    runs = [run for run in result.parts or [result] if run.outcome.writes_ok]
-    shares = [(share, node) for run in runs for node, share in _applying_shares(run).items()]
-    share, node = max(shares, default=(0.0, ""))
-    return (node, min(share, 1.0)) if share > BUSY_APPLYING_SHARE else None
+    """Return the node that spent the largest share of a run applying entries, and that share; None unless it is above
+    `BUSY_APPLYING_SHARE`."""
+    shares_and_nodes = []
+    for run in result.parts or [result]:
+        if run.outcome.writes_ok:
+            shares_and_nodes += [(share, node) for node, share in _applying_shares(run).items()]
+    share, node = max(shares_and_nodes, default=(0.0, ""))
+    if share > BUSY_APPLYING_SHARE:
+        return node, min(share, 1.0)
+    return None
 
 
 def timings_document(timings: NodeTimings) -> dict[str, float | None]:
@@ -69,17 +79,20 @@ def _undisturbed_nodes(result: ScenarioResult) -> list[NodeMetrics]:
 
 
 def _applying_shares(result: ScenarioResult) -> dict[str, float]:
+    """Return the share of its time that each node spent applying entries, if its scrapes cover enough of the load."""
     began = result.outcome.first_request_at(result.warmup_s)
+    min_scraped_s = _MIN_SCRAPED_SHARE * _load_s(result)
     shares = {}
     for metrics in _undisturbed_nodes(result):
         activity = metrics.activity
         scraped_s = min(activity.until, result.outcome.ended) - max(activity.since, began)
-        if scraped_s >= _MIN_SCRAPED_SHARE * _load_s(result) > 0:
+        if min_scraped_s > 0 and scraped_s >= min_scraped_s:
             shares[metrics.node] = activity.applies.total_ms / 1000 / scraped_s
     return shares
 
 
 def _load_s(result: ScenarioResult) -> float:
+    """Return for how long the load ran, including its warm-up."""
     return result.outcome.ended - result.outcome.first_request_at(result.warmup_s)
 
 
@@ -88,6 +101,7 @@ def _acknowledged_writes(result: ScenarioResult) -> float:
     outcome = result.outcome
     writes: float = outcome.writes_ok
     if outcome.opening is not None and outcome.opening.left_out:
+        # its successes are not counted by kind, so assume the same share of writes as in the rest of the run
         writes += outcome.opening.ok * outcome.writes_ok / (outcome.reads_ok + outcome.writes_ok)
     if result.verification is not None:
         writes += result.verification.by_probe

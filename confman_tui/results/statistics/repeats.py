@@ -1,4 +1,8 @@
-"""Combines repeated runs of one scenario, and computes the spread of their metrics."""
+"""Combines repeated runs of one scenario, and computes the spread of their metrics.
+
+With ``--repeat``, each run has a `ScenarioResult` of its own. `repeated` makes them the ``parts`` of one more
+`ScenarioResult`, their *parent*, whose ``repeats`` list each run's main metrics as a `Repetition`.
+"""
 
 from __future__ import annotations
 
@@ -24,19 +28,42 @@ MEASURES: tuple[str, ...] = tuple(metric.name for metric in METRICS if metric.pe
 MAX_LISTED_VIOLATIONS = 1000
 VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
 _OPTIONAL_VERIFICATION_COUNT_FIELDS = (
-    *("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe"),
-    *("unreadable", "read_errors", "seeded", "lost_seeded", "lost_deletes", "lost_interrupted"),
+    "diverged",
+    "not_caught_up",
+    "unproven",
+    "late",
+    "unread",
+    "by_probe",
+    "unreadable",
+    "read_errors",
+    "seeded",
+    "lost_seeded",
+    "lost_deletes",
+    "lost_interrupted",
 )
 """Counts that may be missing in documents of early versions."""
 _READ_CHECK_COUNT_FIELDS = (
-    *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
-    *("read_your_writes_broken", "monotonic_broken", "wrong", "unobserved_s"),
+    "reads",
+    "refused",
+    "writes",
+    "registers",
+    "stale",
+    "stale_unready",
+    "read_your_writes_broken",
+    "monotonic_broken",
+    "wrong",
+    "unobserved_s",
 )
 _JOINED_FIELDS = (
-    *("elections", "returns", "membership_changes", "outages"),
-    *("unobserved", "unobserved_writes_s", "write_pauses_s"),
+    "elections",
+    "returns",
+    "membership_changes",
+    "outages",
+    "unobserved",
+    "unobserved_writes_s",
+    "write_pauses_s",
 )
-"""The fields in which the parent of repeats has the items of them all."""
+"""The fields in which the parent has the items of all repeats, one repeat after the other."""
 _Value = TypeVar("_Value")
 
 
@@ -67,120 +94,177 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
     *earlier, last = parts
     if not earlier:
         return last
-    monitoring = [part.watch for part in reversed(parts) if part.watch is not None]
-    repetitions = chain.from_iterable(map(repetitions_of, parts))
-    unsteady = _latest(part for part in parts if part.trend) or last
+    joined_fields = {name: _joined(parts, name) for name in _JOINED_FIELDS}
+    last_with_trend = _last_set(part for part in parts if part.trend) or last
+    invalid_because = _last_set(part.outcome.invalid for part in parts) or ""
+    failure_times_s = [part.longest_failure_s for part in parts if part.longest_failure_s]
     return replace(
         last,
         parts=tuple(parts),
         findings=(),
         troubles=(),
-        repeats=tuple(replace(repetition, number=number) for number, repetition in enumerate(repetitions, 1)),
-        **{name: _joined(parts, name) for name in _JOINED_FIELDS},
+        repeats=_numbered_repetitions(parts),
+        **joined_fields,
         node_times=_total_node_times(parts),
         missed_elections=_missed_elections(parts),
         verification=merge_verifications(part.verification for part in parts),
         reads_verdict=merge_reads_verdicts(part.reads_verdict for part in parts),
-        watch=reduce(MonitoringLoad.plus, monitoring) if monitoring else None,
-        generator_bound=_latest(part.generator_bound for part in parts),
-        longest_failure_s=max(filter(None, (part.longest_failure_s for part in parts)), default=None),
-        trend=unsteady.trend,
-        note=last.note or unsteady.note,
-        outcome=replace(last.outcome, invalid=_latest(part.outcome.invalid for part in parts) or ""),
-        node_data=_latest(part.node_data for part in parts) or "",
+        watch=_total_monitoring_load(parts),
+        generator_bound=_last_set(part.generator_bound for part in parts),
+        longest_failure_s=max(failure_times_s, default=None),
+        trend=last_with_trend.trend,
+        note=last.note or last_with_trend.note,
+        outcome=replace(last.outcome, invalid=invalid_because),
+        node_data=_last_set(part.node_data for part in parts) or "",
         thresholds=reduce(merge_worst_results, (part.thresholds for part in parts)),
     )
 
 
+def _numbered_repetitions(parts: Sequence[ScenarioResult]) -> tuple[Repetition, ...]:
+    repetitions: list[Repetition] = []
+    for part in parts:
+        repetitions += repetitions_of(part)
+    return tuple(replace(repetition, number=number) for number, repetition in enumerate(repetitions, 1))
+
+
+def _total_monitoring_load(parts: Sequence[ScenarioResult]) -> MonitoringLoad | None:
+    loads = [part.watch for part in reversed(parts) if part.watch is not None]
+    return reduce(MonitoringLoad.plus, loads) if loads else None
+
+
 def _joined(parts: Sequence[ScenarioResult], field_name: str) -> Any:
     """Return one tuple with the items that this field has in all parts."""
-    return tuple(item for part in parts for item in getattr(part, field_name))
+    return tuple(chain.from_iterable(getattr(part, field_name) for part in parts))
 
 
 def _missed_elections(parts: Sequence[ScenarioResult]) -> int | None:
-    counts = [part.missed_elections for part in parts]
-    return None if None in counts else sum(filter(None, counts))
+    """Return the sum over all parts; None if the number of any part is unknown."""
+    total = 0
+    for part in parts:
+        if part.missed_elections is None:
+            return None
+        total += part.missed_elections
+    return total
 
 
-def _latest(values: Iterable[_Value | None]) -> _Value | None:
-    """Return the last value that is set."""
-    return next(filter(None, reversed(list(values))), None)
+def _last_set(values: Iterable[_Value | None]) -> _Value | None:
+    """Return the last value that is neither None nor empty."""
+    set_values = [value for value in values if value]
+    return set_values[-1] if set_values else None
 
 
 def _total_node_times(parts: Sequence[ScenarioResult]) -> tuple[NodeTime, ...]:
     totals: dict[str, NodeTime] = {}
-    for time in (time for part in parts for time in part.node_times):
-        known = totals.get(time.node, NodeTime(time.node))
-        totals[time.node] = NodeTime(
-            time.node, known.down_s + time.down_s, known.not_ready_s + time.not_ready_s, known.behind_s + time.behind_s
-        )
+    for part in parts:
+        for time in part.node_times:
+            so_far = totals.get(time.node, NodeTime(time.node))
+            totals[time.node] = NodeTime(
+                time.node,
+                so_far.down_s + time.down_s,
+                so_far.not_ready_s + time.not_ready_s,
+                so_far.behind_s + time.behind_s,
+            )
     return tuple(totals.values())
 
 
 def merge_verifications(verifications: Iterable[Verification | None]) -> Verification | None:
     """Sum several runs' durability checks; None if there is none. The counts of nodes and of nodes read back are not
     summed, but taken from the run that left the most nodes unread."""
-    given = [verdict for verdict in verifications if verdict is not None]
-    if not given:
+    checks = [check for check in verifications if check is not None]
+    if not checks:
         return None
     # a run in which nothing was read back has no number of nodes
-    read = [verdict for verdict in given if verdict.checked or verdict.seeded] or given
-    copies = {verdict.own_copies for verdict in read}
-    fewest = min(read, key=lambda verdict: verdict.nodes_read - verdict.nodes)
+    with_reads = [check for check in checks if check.checked or check.seeded] or checks
+    most_nodes_unread = max(with_reads, key=lambda check: check.nodes - check.nodes_read)
+    own_copies = {check.own_copies for check in with_reads}
+    stop_causes = [check.stop_cause for check in checks if check.stop_cause is not None]
+    violations = tuple(chain.from_iterable(check.broken for check in checks))
     return Verification(
-        nodes_read=fewest.nodes_read,
-        nodes=fewest.nodes,
-        own_copies=None if None in copies else all(copies),
-        stop_cause=next((verdict.stop_cause for verdict in given if verdict.stop_cause is not None), None),
-        asked=any(verdict.asked for verdict in given),
-        **{
-            name: sum(getattr(verdict, name) for verdict in given)
-            for name in (*VERIFICATION_COUNT_FIELDS, *_OPTIONAL_VERIFICATION_COUNT_FIELDS)
-        },
-        diverged_nodes=_diverged_nodes(given),
-        seconds=sum(verdict.seconds for verdict in given),
-        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
-        note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
-        without=tuple(dict.fromkeys(chain.from_iterable(verdict.without for verdict in given))),
+        nodes_read=most_nodes_unread.nodes_read,
+        nodes=most_nodes_unread.nodes,
+        own_copies=None if None in own_copies else all(own_copies),
+        stop_cause=stop_causes[0] if stop_causes else None,
+        asked=any(check.asked for check in checks),
+        **_sums_by_field(checks, VERIFICATION_COUNT_FIELDS + _OPTIONAL_VERIFICATION_COUNT_FIELDS),
+        diverged_nodes=_diverged_nodes(checks),
+        seconds=sum(check.seconds for check in checks),
+        broken=violations[:MAX_LISTED_VIOLATIONS],
+        note=_distinct_notes(checks),
+        without=tuple(dict.fromkeys(chain.from_iterable(check.without for check in checks))),
     )
 
 
-def _diverged_nodes(verifications: Iterable[Verification]) -> tuple[str, ...]:
-    return tuple(sorted({node for verification in verifications for node in verification.diverged_nodes}))
+def _sums_by_field(checks: Sequence[Verification | ReadsVerdict], field_names: Sequence[str]) -> dict[str, Any]:
+    sums = {}
+    for name in field_names:
+        sums[name] = sum(getattr(check, name) for check in checks)
+    return sums
+
+
+def _distinct_notes(checks: Sequence[Verification | ReadsVerdict]) -> str:
+    return "; ".join(dict.fromkeys(check.note for check in checks if check.note))
+
+
+def _diverged_nodes(checks: Iterable[Verification]) -> tuple[str, ...]:
+    nodes: set[str] = set()
+    for check in checks:
+        nodes.update(check.diverged_nodes)
+    return tuple(sorted(nodes))
 
 
 def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
     """Sum the read checks of several runs; None if reads were never checked."""
-    given = [verdict for verdict in verdicts if verdict is not None]
-    if len(given) < 2:
-        return given[0] if given else None
-    oldest = max(given, key=lambda verdict: verdict.oldest_s or 0.0)
-    orders = {verdict.linearizable for verdict in given}
+    checks = [check for check in verdicts if check is not None]
+    if not checks:
+        return None
+    if len(checks) == 1:
+        return checks[0]
+    with_oldest_read = max(checks, key=lambda check: check.oldest_s or 0.0)
+    stale_by_node: Counter[str] = Counter()
+    for check in checks:
+        stale_by_node += Counter(check.stale_by_node)
+    violations = tuple(chain.from_iterable(check.broken for check in checks))
     return ReadsVerdict(
-        **{name: sum(getattr(verdict, name) for verdict in given) for name in _READ_CHECK_COUNT_FIELDS},
-        linearizable=False if False in orders else None if None in orders else True,
-        stale_by_node=dict(sum((Counter(verdict.stale_by_node) for verdict in given), Counter())),
-        oldest_s=oldest.oldest_s,
-        oldest_uncertainty_s=oldest.oldest_uncertainty_s,
-        broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
-        enough=all(verdict.enough for verdict in given),
-        note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
-        promised=oldest.promised,
-        promise=oldest.promise,
+        **_sums_by_field(checks, _READ_CHECK_COUNT_FIELDS),
+        linearizable=_are_all_linearizable(checks),
+        stale_by_node=dict(stale_by_node),
+        oldest_s=with_oldest_read.oldest_s,
+        oldest_uncertainty_s=with_oldest_read.oldest_uncertainty_s,
+        broken=violations[:MAX_LISTED_VIOLATIONS],
+        enough=all(check.enough for check in checks),
+        note=_distinct_notes(checks),
+        promised=with_oldest_read.promised,
+        promise=with_oldest_read.promise,
     )
+
+
+def _are_all_linearizable(checks: Sequence[ReadsVerdict]) -> bool | None:
+    """Return False if any run was not linearizable, and otherwise None if that is unknown for any run."""
+    results = {check.linearizable for check in checks}
+    if False in results:
+        return False
+    if None in results:
+        return None
+    return True
 
 
 def values_of(result: ScenarioResult, metric: str) -> list[float]:
     """Return the metric's value in each repeat. Repeats that were stopped early are skipped, unless all were."""
-    runs = [run for run in repetitions_of(result) if not run.stopped_early] or list(repetitions_of(result))
-    return [value for run in runs if (value := getattr(run, metric)) is not None]
+    runs = repetitions_of(result)
+    completed = [run for run in runs if not run.stopped_early]
+    values = [getattr(run, metric) for run in completed or runs]
+    return [value for value in values if value is not None]
 
 
 def spread_by_metric(result: ScenarioResult) -> dict[str, Spread]:
     if len(result.repeats) < 2:
         return {}
-    values = {measure: values_of(result, measure) for measure in MEASURES}
-    return {measure: spread(of_runs) for measure, of_runs in values.items() if of_runs}
+    spreads = {}
+    for metric in MEASURES:
+        values = values_of(result, metric)
+        if values:
+            spreads[metric] = spread(values)
+    return spreads
 
 
 def median_of(result: ScenarioResult, metric: str) -> float | None:
