@@ -1,9 +1,14 @@
-"""Decides what an experiment has shown. `experiment_text` puts that into words."""
+"""Decides what an experiment has shown: its *answer*, such as "B is worse". `words` puts that into words.
+
+If the samples of just one side failed, for example by losing writes, that is the answer. Otherwise it comes from the
+few metrics that users feel (`is_in_answer`). The other metrics are reported *beside* the answer, and don't change it.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
+from typing import NamedTuple
 
 import msgspec
 
@@ -17,13 +22,23 @@ from confman_tui.results.verdict import verdict_from_reasons
 
 _ANSWER_METRICS = (
     "rps",
-    *(f"{kind}{latency}" for latency in ("p50_us", "p99_us") for kind in ("", "reads_", "writes_")),
+    "p50_us",
+    "reads_p50_us",
+    "writes_p50_us",
+    "p99_us",
+    "reads_p99_us",
+    "writes_p99_us",
     "failed",
 )
 RESOURCE_METRICS = ("peak_memory_bytes", "disk_per_written_byte")
 FAILURES_OF_A_SIDE = (
-    *(errors.EXIT_NO_SUCCESS, errors.EXIT_NO_CLUSTER, errors.EXIT_UNAVAILABLE, errors.EXIT_DATA_LOSS),
-    *(errors.EXIT_THRESHOLD, errors.EXIT_NOT_LINEARIZABLE, errors.EXIT_UNHEALTHY),
+    errors.EXIT_NO_SUCCESS,
+    errors.EXIT_NO_CLUSTER,
+    errors.EXIT_UNAVAILABLE,
+    errors.EXIT_DATA_LOSS,
+    errors.EXIT_THRESHOLD,
+    errors.EXIT_NOT_LINEARIZABLE,
+    errors.EXIT_UNHEALTHY,
 )
 """The exit codes of a sample that say something about its cluster, and not about this program or machine."""
 
@@ -53,10 +68,12 @@ class SampleReason(msgspec.Struct, frozen=True):
     code: int
     word: Reason
     hits: Mapping[SideName, int]
+    """How many samples of each side have it."""
     totals: Mapping[SideName, int]
-    """``hits`` of each side's ``totals`` samples have it."""
+    """How many samples each side has."""
     first_sample: ExperimentSample
     first_text: str
+    """The first sample that has it, and its text there."""
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
 
 
@@ -76,44 +93,79 @@ class MetricOfLoad(msgspec.Struct, frozen=True):
     compared: MetricComparison
 
 
+class _Occurrence(NamedTuple):
+    """A failure or warning in one sample."""
+
+    sample: ExperimentSample
+    text: str
+
+
 def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
     """Count the samples' failures and warnings by kind and side; the most severe kind comes first."""
-    by_kind: dict[ExitReason, list[tuple[ExperimentSample, str]]] = {}
-    for sample in experiment.samples:
-        text_by_kind = {
-            ExitReason(reason.code, "", Finding.of_saved_reason(reason).word): reason.text for reason in sample.reasons
-        }
-        for kind, text in text_by_kind.items():
-            by_kind.setdefault(kind, []).append((sample, text))
-    counted = [sample.side for sample in experiment.samples if sample.finished or sample.reasons]
-    totals = {side: counted.count(side) for side in SIDES}
-    return tuple(
-        SampleReason(
-            kind.code,
-            kind.word,
-            {side: sum(sample.side == side for sample, _ in by_kind[kind]) for side in SIDES},
-            totals,
-            *by_kind[kind][0],
-            common_bottleneck(
-                reason.bottleneck
-                for sample, _ in by_kind[kind]
-                for reason in sample.reasons
-                if reason.word == kind.word
-            ),
+    occurrences_by_kind = _occurrences_by_kind(experiment)
+    totals = _count_by_side([sample for sample in experiment.samples if sample.finished or sample.reasons])
+    sample_reasons = []
+    for reason in verdict_from_reasons(occurrences_by_kind).reasons:  # a verdict sorts its reasons by severity
+        occurrences = occurrences_by_kind[_kind(reason.code, reason.word)]
+        samples = [occurrence.sample for occurrence in occurrences]
+        sample_reasons.append(
+            SampleReason(
+                code=reason.code,
+                word=reason.word,
+                hits=_count_by_side(samples),
+                totals=totals,
+                first_sample=occurrences[0].sample,
+                first_text=occurrences[0].text,
+                bottleneck=_bottleneck_of(reason.word, samples),
+            )
         )
-        for kind in (ExitReason(reason.code, "", reason.word) for reason in verdict_from_reasons(by_kind).reasons)
-    )
+    return tuple(sample_reasons)
+
+
+def _kind(code: int, word: Reason) -> ExitReason:
+    """Return a reason without its text, which differs from sample to sample."""
+    return ExitReason(code, "", word)
+
+
+def _occurrences_by_kind(experiment: Experiment) -> dict[ExitReason, list[_Occurrence]]:
+    """Group the samples' reasons by kind. A sample counts once for a kind, with the last of its texts."""
+    by_kind: dict[ExitReason, list[_Occurrence]] = {}
+    for sample in experiment.samples:
+        text_by_kind = {}
+        for reason in sample.reasons:
+            word = Finding.of_saved_reason(reason).word
+            text_by_kind[_kind(reason.code, word)] = reason.text
+        for kind, text in text_by_kind.items():
+            by_kind.setdefault(kind, []).append(_Occurrence(sample, text))
+    return by_kind
+
+
+def _count_by_side(samples: Sequence[ExperimentSample]) -> dict[SideName, int]:
+    sides = [sample.side for sample in samples]
+    return {side: sides.count(side) for side in SIDES}
+
+
+def _bottleneck_of(word: Reason, samples: Sequence[ExperimentSample]) -> Bottleneck:
+    bottlenecks = []
+    for sample in samples:
+        bottlenecks += [reason.bottleneck for reason in sample.reasons if reason.word == word]
+    return common_bottleneck(bottlenecks)
 
 
 def answer_of(experiment: Experiment, comparisons: Sequence[RunComparison]) -> Answer:
     """Answer by the failure of one side if there is one, and otherwise by the metrics that users feel."""
     failures = [reason for reason in sample_reasons_of(experiment) if reason.code in FAILURES_OF_A_SIDE]
-    failed = [side for side in SIDES if any(failure.hits[side] for failure in failures)]
-    if len(failed) == 1:
-        return Answer(AnswerKind.A_FAILED if failed == ["A"] else AnswerKind.B_FAILED, failure=failures[0])
-    if (answer := _answer_by_metrics(experiment, comparisons)) is not None:
+    a_failed = any(failure.hits["A"] for failure in failures)
+    b_failed = any(failure.hits["B"] for failure in failures)
+    if a_failed and not b_failed:
+        return Answer(AnswerKind.A_FAILED, failure=failures[0])
+    if b_failed and not a_failed:
+        return Answer(AnswerKind.B_FAILED, failure=failures[0])
+
+    answer = _answer_by_metrics(experiment, comparisons)
+    if answer is not None:
         return answer
-    if failed:
+    if a_failed and b_failed:
         return Answer(AnswerKind.BOTH_FAILED, failure=failures[0])
     has_values = comparisons and all(comparison.metrics for comparison in comparisons)
     return Answer(AnswerKind.TOO_FEW if has_values else AnswerKind.NOT_COMPARED)
@@ -134,10 +186,13 @@ def _metrics_in_answer(
     experiment: Experiment, comparisons: Sequence[RunComparison], verdict: ComparisonVerdict
 ) -> tuple[ComparedMetric, ...]:
     """Return the answer's metrics that have this verdict in any load, the main ones first."""
-    main = {load.main_metric for load in experiment.loads}
-    metrics = dict.fromkeys(row.metric for load in comparisons for row in load.metrics_with_verdict(verdict))
-    in_answer = (metric for metric in metrics if is_in_answer(experiment, metric))
-    return tuple(sorted(in_answer, key=lambda metric: metric.name not in main))
+    metrics: list[ComparedMetric] = []
+    for comparison in comparisons:
+        for row in comparison.metrics_with_verdict(verdict):
+            if is_in_answer(experiment, row.metric) and row.metric not in metrics:
+                metrics.append(row.metric)
+    main_names = {load.main_metric for load in experiment.loads}
+    return tuple(sorted(metrics, key=lambda metric: metric.name not in main_names))
 
 
 def is_in_answer(experiment: Experiment, metric: ComparedMetric) -> bool:
@@ -148,32 +203,38 @@ def is_in_answer(experiment: Experiment, metric: ComparedMetric) -> bool:
 
 def metrics_beside_answer(experiment: Experiment, comparisons: Sequence[RunComparison]) -> list[MetricOfLoad]:
     """Return memory and disk, and the other metrics outside the answer that are better or worse."""
-    changed = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
-    return [
-        MetricOfLoad(one.name, row)
-        for one in comparisons
-        for row in one.metrics
-        if not is_in_answer(experiment, row.metric) and (row.verdict in changed or row.metric.name in RESOURCE_METRICS)
-    ]
+    beside = []
+    for comparison in comparisons:
+        for row in comparison.metrics:
+            if is_in_answer(experiment, row.metric):
+                continue
+            has_changed = row.verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
+            if has_changed or row.metric.name in RESOURCE_METRICS:
+                beside.append(MetricOfLoad(comparison.name, row))
+    return beside
 
 
 def main_metric_of(load: MeasuredLoad, comparisons: Sequence[RunComparison]) -> MetricComparison | None:
     """Return the comparison of the load's main metric; in a mixed load, that of its writes."""
-    compared = next((one for one in comparisons if one.name == load.name), None)
-    if compared is None:
-        return None
-    return compared.metric(load.main_metric) or compared.metric(f"writes_{load.main_metric}")
+    for comparison in comparisons:
+        if comparison.name == load.name:
+            return comparison.metric(load.main_metric) or comparison.metric(f"writes_{load.main_metric}")
+    return None
 
 
 def least_sensitive_metric(experiment: Experiment, comparisons: Sequence[RunComparison]) -> MetricOfLoad | None:
     """Return the main metric of the load that could hide the largest change; None with too few pairs."""
-    main = [MetricOfLoad(load.name, row) for load in experiment.loads if (row := main_metric_of(load, comparisons))]
-    # a change from zero, such as from no downtime, has no size in per cent
-    others = [
-        MetricOfLoad(one.name, row)
-        for one in comparisons
-        for row in one.metrics
-        if is_in_answer(experiment, row.metric) and row.detectable is not None
-    ]
-    known = [one for one in main if one.compared.detectable is not None] or others[:1]
-    return max(known, key=lambda one: one.compared.detectable or 0.0, default=None)
+    main_metrics = []
+    for load in experiment.loads:
+        main = main_metric_of(load, comparisons)
+        if main is not None and main.detectable is not None:
+            main_metrics.append(MetricOfLoad(load.name, main))
+    if main_metrics:
+        return max(main_metrics, key=lambda metric: metric.compared.detectable or 0.0)
+
+    # A change from zero, such as from no downtime, has no size in per cent. Another of the answer's metrics stands in.
+    for comparison in comparisons:
+        for row in comparison.metrics:
+            if is_in_answer(experiment, row.metric) and row.detectable is not None:
+                return MetricOfLoad(comparison.name, row)
+    return None

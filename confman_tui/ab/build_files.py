@@ -1,4 +1,8 @@
-"""Finds the files that make up what a side runs, and notices when one of them changes."""
+"""Finds the files that make up what a side of an experiment runs, and notices when one of them changes.
+
+A side's program may be a wrapper script, or have its code in libraries beside it. So `program_files` starts at the
+program, and follows every word in a script that names a file with code. `FileDigests` hashes the files.
+"""
 
 from __future__ import annotations
 
@@ -29,17 +33,24 @@ def short_hash(value: object) -> str:
 
 def find_program(word: str, folder: Path, search_path: str | None = None) -> Path | None:
     """Return the program that a command begins with; a relative path starts at ``folder``."""
-    found = shutil.which(folder / word if os.sep in word else word, path=search_path)
-    return None if found is None else Path(found).absolute()
+    name_or_path = folder / word if os.sep in word else word
+    program = shutil.which(name_or_path, path=search_path)
+    return None if program is None else Path(program).absolute()
 
 
 def is_input_file(path: Path) -> bool:
-    is_output = path.suffix in _OUTPUT_SUFFIXES and not (path.suffix == ".out" and os.access(path, os.X_OK))
-    return not is_output and os.path.isfile(path)  # noqa: PTH113 (never raises)
+    """Return whether the path is a file, and not one of those that nodes write."""
+    is_program_like_a_out = path.suffix == ".out" and os.access(path, os.X_OK)
+    if path.suffix in _OUTPUT_SUFFIXES and not is_program_like_a_out:
+        return False
+    return os.path.isfile(path)  # noqa: PTH113 (never raises)
 
 
 def is_code(path: Path) -> bool:
-    return is_input_file(path) and (path.suffix in _CODE_SUFFIXES or ".so." in path.name or os.access(path, os.X_OK))
+    """Return whether the path is a script, a library or an executable file."""
+    if not is_input_file(path):
+        return False
+    return path.suffix in _CODE_SUFFIXES or ".so." in path.name or os.access(path, os.X_OK)
 
 
 def script_text(file: Path) -> str:
@@ -49,20 +60,24 @@ def script_text(file: Path) -> str:
             head = stream.read(_MAX_SCRIPT_BYTES)
     except OSError:
         return ""
-    return os.fsdecode(head) if head.startswith(b"#!") or file.suffix in _SCRIPT_SUFFIXES else ""
+    is_script = head.startswith(b"#!") or file.suffix in _SCRIPT_SUFFIXES
+    return os.fsdecode(head) if is_script else ""
 
 
 def is_shell_script(file: Path) -> bool:
     first_line = script_text(file).partition("\n")[0]
     if not first_line.startswith("#!"):
         return file.suffix == ".sh"
-    return not SHELLS.isdisjoint(re.split(r"[\s/]", first_line))
+    return any(word in SHELLS for word in re.split(r"[\s/]", first_line))
 
 
 def code_named_in(text: str, here: Path) -> list[Path]:
     """Return the programs and scripts whose absolute paths are in a text. Only the folder ``here`` may have blanks."""
-    paths = re.findall(rf"(?:{re.escape(str(here))}|(?<![\w./+}}-]))/[\w./+-]+", text)
-    return list(filter(is_code, map(Path, dict.fromkeys(paths))))
+    # a path begins with that folder, or with a slash that continues no word, other path or ${variable}
+    start = rf"(?:{re.escape(str(here))}|(?<![\w./+}}-]))"
+    distinct_texts = dict.fromkeys(re.findall(start + r"/[\w./+-]+", text))
+    paths = [Path(path_text) for path_text in distinct_texts]
+    return [path for path in paths if is_code(path)]
 
 
 def files_used_by(file: Path) -> list[Path]:
@@ -70,12 +85,28 @@ def files_used_by(file: Path) -> list[Path]:
     path or that are beside it."""
     if file.suffix == ".dll" or is_input_file(file.parent / f"{file.name}.dll"):
         return sorted(file.parent.glob("*.dll"))
-    words = dict.fromkeys(re.findall(r"[\w./+-]+", script_text(file)))
-    names = [name for word in words for name in (word, word.lstrip("/"))]
-    if not is_shell_script(file):
-        modules = dict.fromkeys(module for word in words for module in (word, word.partition(".")[0]) if module)
-        names += [module + ending for module in modules for ending in _MODULE_ENDINGS]
-    return [path for path in dict.fromkeys(file.parent / name for name in names) if path != file and is_code(path)]
+    candidates = dict.fromkeys(file.parent / name for name in _possible_file_names(file))
+    return [path for path in candidates if path != file and is_code(path)]
+
+
+def _possible_file_names(script: Path) -> list[str]:
+    """Return the names of all files that a word of the script may stand for. Most of them don't exist."""
+    words = dict.fromkeys(re.findall(r"[\w./+-]+", script_text(script)))
+    names = []
+    for word in words:
+        names.append(word)
+        names.append(word.lstrip("/"))  # in "$(dirname $0)/server", the word is "/server"
+    if is_shell_script(script):
+        return names
+
+    modules = []
+    for word in words:
+        modules.append(word)
+        modules.append(word.partition(".")[0])  # "store.raft" is in the package "store"
+    for module in dict.fromkeys(modules):
+        if module:
+            names += [module + ending for ending in _MODULE_ENDINGS]
+    return names
 
 
 def program_files(program: Path) -> list[Path]:
@@ -83,12 +114,15 @@ def program_files(program: Path) -> list[Path]:
     is not found."""
     files = [program]
     seen = {os.path.realpath(program)}
-    for file in files:
-        if file is program or (file.suffix != ".dll" and len(files) < _MAX_FOLLOWED_FILES):
-            for used in files_used_by(file):
-                if (real_path := os.path.realpath(used)) not in seen:
-                    seen.add(real_path)
-                    files.append(used)
+    for file in files:  # the list grows as we go
+        is_followed = file is program or (file.suffix != ".dll" and len(files) < _MAX_FOLLOWED_FILES)
+        if not is_followed:
+            continue
+        for used in files_used_by(file):
+            real_path = os.path.realpath(used)
+            if real_path not in seen:
+                seen.add(real_path)
+                files.append(used)
     return files
 
 
@@ -97,26 +131,38 @@ class FileDigests:
 
     def __init__(self, output_dir: Path) -> None:
         self._output_dir = output_dir.resolve()
-        self._known: dict[tuple[int, ...], str] = {}
+        self._digest_by_version: dict[tuple[int, ...], str] = {}
 
     def of(self, paths: Iterable[Path]) -> dict[Path, str]:
         """Return the digest of each file, and of each file in a folder; an empty one for a file that can't be read."""
-        return {file: self._digest(file) for path in paths for file in self._files_in(path)}
+        digests = {}
+        for path in paths:
+            for file in self._files_in(path):
+                digests[file] = self._digest(file)
+        return digests
 
     def _files_in(self, path: Path) -> Iterator[Path]:
+        """Yield the file, or the input files below the folder, except for hidden ones and our own results."""
         if not os.path.isdir(path):  # noqa: PTH112 (never raises)
             yield path
         for folder, subfolders, names in os.walk(path):
-            inner = (name for name in sorted(subfolders) if not name.startswith("."))
-            subfolders[:] = [name for name in inner if Path(folder, name).resolve() != self._output_dir]
-            yield from filter(is_input_file, (Path(folder, name) for name in sorted(names) if name[0] != "."))
+            # os.walk enters only the subfolders that remain in this list
+            subfolders[:] = [name for name in _visible(subfolders) if Path(folder, name).resolve() != self._output_dir]
+            for name in _visible(names):
+                file = Path(folder, name)
+                if is_input_file(file):
+                    yield file
 
     def _digest(self, file: Path) -> str:
         with contextlib.suppress(OSError):
-            found = file.stat()
-            version = found.st_dev, found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns
-            if version not in self._known:
+            status = file.stat()
+            version = (status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns)
+            if version not in self._digest_by_version:
                 with file.open("rb") as stream:
-                    self._known[version] = hashlib.file_digest(stream, "sha256").hexdigest()
-            return self._known[version]
+                    self._digest_by_version[version] = hashlib.file_digest(stream, "sha256").hexdigest()
+            return self._digest_by_version[version]
         return ""
+
+
+def _visible(names: Iterable[str]) -> list[str]:
+    return sorted(name for name in names if not name.startswith("."))

@@ -35,28 +35,36 @@ def by_oldest_rule(samples: Sequence[Sample], all_samples: Sequence[Sample], run
     """Return one side's samples, with the throughput by the rule of the oldest release on either side."""
     if rules_differ(all_samples):
         return [by_earlier_rule(sample, run) for sample in samples]
-    older = [sample.outcome for sample in all_samples if sample.outcome and sample.may_count_queue]
-    return [_by_rule_of(older, sample) for sample in samples] if older else list(samples)
+    runs_of_0_10 = [sample.outcome for sample in all_samples if sample.outcome and sample.may_count_queue]
+    if runs_of_0_10:
+        return [_by_rule_of_0_10(sample, runs_of_0_10) for sample in samples]
+    return list(samples)
 
 
 def by_earlier_rule(sample: Sample, run: Manifest) -> Sample:
-    """Return the sample with the throughput of 0.9.0. What exceeds the rate was the warm-up's backlog."""
+    """Return the sample with the throughput of 0.9.0, but at most an open loop's rate: any more was the warm-up's
+    backlog."""
     rps = sample.rps_by_earlier_rule or sample.values.get(THROUGHPUT.name) or 0.0
     return _with_throughput(sample, min(rps, run.rate or inf))
 
 
-def _by_rule_of(older: Sequence[RunOutcome], sample: Sample) -> Sample:
-    """Return the sample with the throughput of 0.10.0. Whether that would have found an open loop's queue to be growing
-    is not recorded, so it is taken to be as in the ``older`` runs."""
+def _by_rule_of_0_10(sample: Sample, runs_of_0_10: Sequence[RunOutcome]) -> Sample:
+    """Return the sample with the throughput that 0.10.0 would have computed.
+
+    Only a later release's run that ended with a queue is changed. Whether 0.10.0 would have found an open loop's queue
+    to be growing is not recorded, so we assume that it would have decided as it did in its own runs.
+    """
     outcome = sample.outcome
     if outcome is None or sample.may_count_queue or not outcome.backlog_of():
         return sample
     successes = outcome.reads_ok + outcome.writes_ok
-    if any(run.backlog_of() for run in older):
-        successes -= max(0, outcome.ok_after_window - outcome.ok_from_warmup)
-    elif not any(map(_may_have_counted_queue, older)):
-        return sample
-    return _with_throughput(sample, successes / outcome.measured_s)
+    if any(run.backlog_of() for run in runs_of_0_10):
+        # 0.10.0 left a queue out of its own runs, so leave this one out too
+        queued = max(0, outcome.ok_after_window - outcome.ok_from_warmup)
+        return _with_throughput(sample, (successes - queued) / outcome.measured_s)
+    if any(_may_have_counted_queue(run) for run in runs_of_0_10):
+        return _with_throughput(sample, successes / outcome.measured_s)
+    return sample
 
 
 def _may_have_counted_queue(run: RunOutcome) -> bool:
@@ -72,21 +80,30 @@ def note_on_rule(saved: Sequence[Sample], compared: Sequence[Sample]) -> str:
     """Say why the compared throughputs are not the saved ones; empty if they are."""
     if rules_differ(saved):
         return NOTE
-    return NOTE_ON_QUEUES if list(saved) != list(compared) else ""
+    if list(saved) != list(compared):
+        return NOTE_ON_QUEUES
+    return ""
 
 
 def without_gain_by_rule(row: MetricComparison, old: Sequence[Manifest], new: Sequence[Manifest]) -> MetricComparison:
     """Withhold the verdict on a time that an earlier rule alone may have changed."""
-    if row.better_side is None:
-        return row
+    if row.better_side is not None and _may_be_effect_of_rule(row, old, new):
+        return withheld(row, ComparisonVerdict.RULES_DIFFER)
+    return row
+
+
+def _may_be_effect_of_rule(row: MetricComparison, old: Sequence[Manifest], new: Sequence[Manifest]) -> bool:
     runs = (*old, *new)
-    is_affected = False
     if row.metric.name == "recover90_s":
-        is_affected = len({run.may_count_queue_and_probe for run in runs}) > 1
-    elif row.metric.unit is ComparisonUnit.MICROSECONDS and any(run.has_measured_window for run in runs):
-        slower = [run for run in (old if row.better_side == "new" else new) if not run.has_measured_window]
-        if row.metric.name.endswith("p50_us"):
-            is_affected = any(run.rate and run.warmup_s for run in slower)
-        else:
-            is_affected = any(run.rate or run.warmup_s for run in slower)
-    return withheld(row, ComparisonVerdict.RULES_DIFFER) if is_affected else row
+        counted_probe = [run.may_count_queue_and_probe for run in runs]
+        return any(counted_probe) and not all(counted_probe)
+
+    is_latency = row.metric.unit is ComparisonUnit.MICROSECONDS
+    if not is_latency or not any(run.has_measured_window for run in runs):
+        return False
+    # Without a window, latencies include the warm-up's last requests and the start of an open loop's users.
+    slower_side = old if row.better_side == "new" else new
+    without_window = [run for run in slower_side if not run.has_measured_window]
+    if row.metric.name.endswith("p50_us"):
+        return any(run.rate and run.warmup_s for run in without_window)
+    return any(run.rate or run.warmup_s for run in without_window)

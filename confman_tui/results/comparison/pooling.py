@@ -1,4 +1,9 @@
-"""Collects the samples of one side of a comparison from its saved runs."""
+"""Collects the samples of one side of a comparison from its saved runs.
+
+A side is either all old runs or all new ones. A scenario gives one `Sample` for each repeat, a drill one for each round
+that could be checked, and a capacity search a single one. Beside the samples, the pool gathers what the comparison's
+notes are made of, such as faults, changes of the load and lost writes.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +17,7 @@ import msgspec
 
 from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.text.numbers import counted
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.comparison import earlier_rule
 from confman_tui.results.comparison.conditions import conditions_of
 from confman_tui.results.comparison.disturbances import faults_by_key, load_changes
@@ -28,7 +34,7 @@ from confman_tui.results.comparison.model import (
 )
 from confman_tui.results.comparison.notes import notes_on_run
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.seconds_bucket import SecondsBucket
 
@@ -71,7 +77,11 @@ class PooledSamples(msgspec.Struct):
 
     @property
     def lower_bounds(self) -> set[str]:
-        return {name for sample in self.samples for name in sample.lower_bounds}
+        """The names of the metrics whose true value may be higher in any sample."""
+        names: set[str] = set()
+        for sample in self.samples:
+            names.update(sample.lower_bounds)
+        return names
 
     def use_oldest_rule(self, all_samples: Sequence[Sample]) -> None:
         self.samples = earlier_rule.by_oldest_rule(self.samples, all_samples, self.manifests[0])
@@ -86,34 +96,56 @@ class PooledSamples(msgspec.Struct):
 
 
 def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
+    """Pool one side's runs, oldest first. A run without results gets a note; raises UsageError if no run has any."""
     pooled = PooledSamples()
-    left_out = list[str]()
-    for run in sorted(runs, key=lambda stored: stored.manifest.started):
+    left_out: list[str] = []
+    for run in sorted(runs, key=lambda saved: saved.manifest.started):
         try:
-            {"drill": _pool_drill, "series": _pool_capacity}.get(run.manifest.kind, _pool_scenario)(pooled, run)
+            _pool_run(pooled, run)
         except UsageError as error:
             if len(runs) == 1:
                 raise
-            why = error.problem if isinstance(error, SkippedFileError) else str(error)
-            left_out.append(f"left out: {why.replace(f'{run.folder}/', f'{run.id}: ')}")
+            left_out.append(_left_out_text(run, error))
     if not pooled.manifests:
         raise UsageError("; ".join(left_out))
-    pooled.notes += map(ComparisonNote, left_out)
     if left_out:
+        pooled.notes += [ComparisonNote(text) for text in left_out]
         pooled.notes.append(ComparisonNote("", "runs without results are left out", NoteRank.FLAWED_RUN))
-    if whole := [sample for sample in pooled.samples if sample.completed and not sample.load_stood_still]:
-        pooled.notes += (ComparisonNote(text, text) for text in _texts_on_incomplete(pooled.samples))
-        pooled.samples = whole
+
+    # Samples that were stopped early, or whose load stood still, are used only if there are no others.
+    sound = [sample for sample in pooled.samples if sample.completed and not sample.load_stood_still]
+    if sound:
+        pooled.notes += [ComparisonNote(text, text) for text in _texts_on_flawed(pooled.samples)]
+        pooled.samples = sound
     elif not any(sample.completed for sample in pooled.samples):
         pooled.notes.append(ComparisonNote(f"{runs[0].id}: stopped early", "stopped early", NoteRank.FLAWED_RUN))
     return pooled
 
 
-def _texts_on_incomplete(samples: Sequence[Sample]) -> Iterator[str]:
-    if stopped := sum(not sample.completed for sample in samples):
-        yield f"left out: {counted(stopped, 'run')} that {'were' if stopped != 1 else 'was'} stopped early"
-    if still := sum(sample.completed and sample.load_stood_still for sample in samples):
-        yield f"left out: {counted(still, 'run')} in which the load stood still"
+def _pool_run(pooled: PooledSamples, run: SavedRun) -> None:
+    if run.manifest.kind == "drill":
+        _pool_drill(pooled, run)
+    elif run.manifest.kind == "series":
+        _pool_capacity(pooled, run)
+    else:
+        _pool_scenario(pooled, run)
+
+
+def _left_out_text(run: SavedRun, error: UsageError) -> str:
+    """Say why a run is left out, with the run's ID in place of its folder's path."""
+    why = error.problem if isinstance(error, SkippedFileError) else str(error)
+    why = why.replace(f"{run.folder}/", f"{run.id}: ")
+    return f"left out: {why}"
+
+
+def _texts_on_flawed(samples: Sequence[Sample]) -> Iterator[str]:
+    stopped_early = sum(not sample.completed for sample in samples)
+    if stopped_early:
+        were = "was" if stopped_early == 1 else "were"
+        yield f"left out: {counted(stopped_early, 'run')} that {were} stopped early"
+    stood_still = sum(sample.completed and sample.load_stood_still for sample in samples)
+    if stood_still:
+        yield f"left out: {counted(stood_still, 'run')} in which the load stood still"
 
 
 def _pool_scenario(pooled: PooledSamples, run: SavedRun) -> None:
@@ -121,59 +153,84 @@ def _pool_scenario(pooled: PooledSamples, run: SavedRun) -> None:
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
         raise UsageError(f"{run.id} has no results: {why}")
-    pool_result(pooled, run.manifest, result, run.measured_seconds() if result.outcome.failures else ())
+    seconds = run.measured_seconds() if result.outcome.failures else ()
+    pool_result(pooled, run.manifest, result, seconds)
 
 
 def pool_result(
     pooled: PooledSamples, manifest: Manifest, result: ScenarioResult, seconds: Sequence[SecondsBucket] = ()
 ) -> None:
-    """The ``seconds`` are those of the last repeat."""
-    # if each repeat has its own folder, its metrics are those of that run alone
-    samples = (latest_run_sample(result),) if manifest.group else repetition_samples(result)
-    runs = result.parts[-len(samples) :] or [result] * len(samples)
-    conditions = [*map(conditions_of, runs[:-1]), conditions_of(runs[-1], seconds)]
-    pooled.add(manifest, [replace(sample, conditions=own) for sample, own in zip(samples, conditions, strict=False)])
+    """Add a scenario's result to the pool. The ``seconds`` are those of its last repeat."""
+    pooled.add(manifest, _scenario_samples(manifest, result, seconds))
     pooled.load_changes |= load_changes(result)
     pooled.faults_by_key.add(" + ".join(sorted(faults_by_key(result))) or "none")
-    if result.outcome.p50_us is not None and result.outcome.p99_us is not None and not result.outcome.stopped_early:
-        pooled.p50_by_run_us.append(result.outcome.p50_us)
-        pooled.p99_by_run_us.append(result.outcome.p99_us)
-    pooled.latency_histograms.append(result.outcome.histogram)
-    elections = (election for election in result.elections if not election.stalled)
-    pooled.faults |= {election.fault.name if election.fault else "" for election in elections}
+
+    outcome = result.outcome
+    if outcome.p50_us is not None and outcome.p99_us is not None and not outcome.stopped_early:
+        pooled.p50_by_run_us.append(outcome.p50_us)
+        pooled.p99_by_run_us.append(outcome.p99_us)
+    pooled.latency_histograms.append(outcome.histogram)
+
+    for election in result.elections:
+        if not election.stalled:
+            pooled.faults.add(election.fault.name if election.fault else "")
     pooled.notes += notes_on_run(manifest.id, result)
-    if result.verification is not None:
-        pooled.lost += result.verification.lost + result.verification.diverged
+    pooled.lost += _lost_or_diverged(result.verification)
+
+
+def _scenario_samples(manifest: Manifest, result: ScenarioResult, seconds: Sequence[SecondsBucket]) -> list[Sample]:
+    """Return a sample for each repeat that the saved run stands for, with the conditions under which it ran."""
+    # if each repeat has its own folder, its metrics are those of that run alone
+    samples = (latest_run_sample(result),) if manifest.group else repetition_samples(result)
+    # a result without parts stands in for each of its repeats
+    *earlier_runs, last_run = result.parts[-len(samples) :] or [result] * len(samples)
+    conditions = [conditions_of(run) for run in earlier_runs]
+    conditions.append(conditions_of(last_run, seconds))
+    return [replace(sample, conditions=own) for sample, own in zip(samples, conditions, strict=False)]
+
+
+def _lost_or_diverged(verification: Verification | None) -> int:
+    if verification is None:
+        return 0
+    return verification.lost + verification.diverged
 
 
 def _pool_capacity(pooled: PooledSamples, run: SavedRun) -> None:
     series = run.series()
-    if series is None or (found := series.capacity) is None or not series.points:
+    capacity = None if series is None else series.capacity
+    if series is None or capacity is None or not series.points:
         raise UsageError(f"{run.id} has no results: it was aborted")
     results = [point.results[0] for point in series.points]
-    values = {"capacity_rps": found.rps or 0}
-    sample = Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)
-    pooled.add(run.manifest, [replace(sample, lower_bounds=tuple(values)) if found.is_lower_bound else sample])
-    if found.is_lower_bound or found.is_unreliable or not found.confirmed:
-        pooled.notes.append(ComparisonNote(f"{run.id}: {found.result_text}", found.result_text, NoteRank.FLAWED_RUN))
-    pooled.lost += sum(check.lost + check.diverged for result in results if (check := result.verification))
+    sample = Sample(
+        {"capacity_rps": capacity.rps or 0},
+        run.manifest.started,
+        results[0].entries_before,
+        completed=not series.stopped_early,
+        lower_bounds=("capacity_rps",) if capacity.is_lower_bound else (),
+    )
+    pooled.add(run.manifest, [sample])
+    if capacity.is_lower_bound or capacity.is_unreliable or not capacity.confirmed:
+        text = capacity.result_text
+        pooled.notes.append(ComparisonNote(f"{run.id}: {text}", text, NoteRank.FLAWED_RUN))
+    pooled.lost += sum(_lost_or_diverged(result.verification) for result in results)
 
 
 def _pool_drill(pooled: PooledSamples, run: SavedRun) -> None:
-    ended = run.drill()
-    rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
-    if ended is None or not rounds:
+    drill = run.drill()
+    if drill is None or not any(round_.judged for round_ in drill.rounds):
         raise UsageError(f"{run.id} has no round that could be checked")
+    rounds = [round_ for round_ in drill.rounds if round_.judged]
     manifest = run.manifest
     pooled.add(manifest, [round_sample(round_, manifest.started, manifest.entries_before) for round_ in rounds])
-    pooled.faults |= {round_.fault.name if round_.fault else "" for round_ in rounds}
-    if ended.load is not None:
-        pooled.load_changes |= load_changes(ended.load)
-    if (verification := ended.measured.verification) is not None:
-        pooled.lost += verification.lost + verification.diverged
+    for round_ in rounds:
+        pooled.faults.add(round_.fault.name if round_.fault else "")
+    if drill.load is not None:
+        pooled.load_changes |= load_changes(drill.load)
+    pooled.lost += _lost_or_diverged(drill.measured.verification)
 
 
 def summarize_side(pooled: PooledSamples, sample_count: int) -> Side:
+    """Describe the pooled runs. ``sample_count`` is the number of independent samples that they make."""
     labels = {run.label for run in pooled.manifests}
     entries = [sample.entries_before for sample in pooled.samples if sample.entries_before is not None]
     return Side(

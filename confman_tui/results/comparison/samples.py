@@ -1,13 +1,23 @@
-"""Groups runs into independent samples, and decides each metric by a test or else by its noise band. A machine's speed
-drifts over minutes, and runs on one cluster depend on each other, so runs that follow one another on the same side
-count as one sample."""
+"""Groups runs into independent samples, and decides each metric by a test or else by its noise band.
+
+A machine's speed drifts over minutes, and runs on one cluster depend on each other. So runs that follow one another on
+the same side count as one sample, and only a change of sides begins the next.
+
+The unit of grouping is an *invocation*: the repeats of one ``--repeat``, or the rounds of one drill. A *stretch* is a
+row of invocations of one side, in the order of time. A stretch between two others is cut in the middle, since each half
+was taken next to a sample of the other side. With A for an old invocation and B for a new one:
+
+    A A A B B B     (A A A) (B B B)     one sample on each side
+    A B A B         (A) (B) (A) (B)     two on each side
+    A B B A         (A) (B) (B) (A)     two on each side
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import chain, groupby
-from operator import itemgetter
+from typing import NamedTuple
 
 from confman_tui.results.comparison.metrics import MetricValues, Sample, centre_of, compare_metrics, known_values
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict, MetricComparison, OldOrNew
@@ -15,25 +25,39 @@ from confman_tui.results.comparison.noise_band import with_noise_band
 from confman_tui.results.statistics.joint_test import has_enough_runs
 
 RunsBySample = list[list[Sample]]
-"""The runs or drill rounds of each independent sample of one side."""
+"""The runs or drill rounds of each independent sample of one side. A `Sample` is a single run or round."""
+
+
+class _Invocation(NamedTuple):
+    side: OldOrNew
+    runs: list[Sample]
 
 
 def independent_samples(old: Sequence[Sample], new: Sequence[Sample]) -> tuple[RunsBySample, RunsBySample]:
-    """Group each side's runs into samples that were taken next to a sample of the other side. One invocation is never
-    split. A stretch of invocations between two of the other side gives two samples, so that ABBA is two pairs."""
-    invocations: dict[tuple[int, str], list[Sample]] = {}
-    for side, runs in enumerate((old, new)):
-        for run in runs:
-            invocations.setdefault((side, run.invocation), []).append(run)
-    in_order = sorted(((side, runs) for (side, _), runs in invocations.items()), key=lambda one: one[1][0].started)
-    stretches = [(side, [runs for _, runs in stretch]) for side, stretch in groupby(in_order, itemgetter(0))]
-    samples: tuple[RunsBySample, RunsBySample] = ([], [])
-    for place, (side, stretch) in enumerate(stretches):
-        half = len(stretch) // 2 if 0 < place < len(stretches) - 1 else 0
-        samples[side].extend(
-            [run for runs in part for run in runs] for part in (stretch[:half], stretch[half:]) if part
-        )
-    return samples
+    """Return the independent samples of the old side, and those of the new side."""
+    invocations = _invocations("old", old) + _invocations("new", new)
+    invocations.sort(key=lambda invocation: invocation.runs[0].started)
+    stretches = [list(stretch) for _, stretch in groupby(invocations, lambda invocation: invocation.side)]
+
+    samples: dict[OldOrNew, RunsBySample] = {"old": [], "new": []}
+    for position, stretch in enumerate(stretches):
+        is_between_others = 0 < position < len(stretches) - 1
+        if is_between_others and len(stretch) > 1:
+            middle = len(stretch) // 2
+            pieces = [stretch[:middle], stretch[middle:]]
+        else:
+            pieces = [stretch]
+        for piece in pieces:
+            runs = list(chain.from_iterable(invocation.runs for invocation in piece))
+            samples[stretch[0].side].append(runs)
+    return samples["old"], samples["new"]
+
+
+def _invocations(side: OldOrNew, runs: Sequence[Sample]) -> list[_Invocation]:
+    runs_by_id: dict[str, list[Sample]] = {}
+    for run in runs:
+        runs_by_id.setdefault(run.invocation, []).append(run)
+    return [_Invocation(side, own_runs) for own_runs in runs_by_id.values()]
 
 
 def compare_samples(
@@ -49,11 +73,14 @@ def compare_samples(
     What no test decides gets a noise band."""
     old_runs = list(chain.from_iterable(old))
     new_runs = list(chain.from_iterable(new))
-    are_repeats = not has_enough_runs(len(old), len(new)) and any(len(runs) > 1 for runs in (*old, *new))
+    were_runs_grouped = any(len(runs) > 1 for runs in (*old, *new))
+    are_repeats = were_runs_grouped and not has_enough_runs(len(old), len(new))
     if are_repeats or any(run.load_stood_still for run in (*old_runs, *new_runs)):
         rows = tuple(_untested(metric, old_runs, new_runs) for metric in metrics)
     else:
-        rows = compare_metrics(metrics, *([_centres(metrics, runs) for runs in side] for side in (old, new)))
+        old_centres = [_centres(metrics, runs) for runs in old]
+        new_centres = [_centres(metrics, runs) for runs in new]
+        rows = compare_metrics(metrics, old_centres, new_centres)
     if with_more_keys is not None:
         rows = tuple(_unless_keys_can_explain(row, with_more_keys) for row in rows)
     return tuple(
@@ -63,6 +90,7 @@ def compare_samples(
 
 
 def _centres(metrics: Sequence[ComparedMetric], runs: Sequence[Sample]) -> MetricValues:
+    """Return the values of one independent sample: each metric's mean or median over the sample's runs."""
     values = [run.values for run in runs]
     return {metric.name: centre_of(metric, known_values(metric, values)) for metric in metrics}
 
