@@ -148,6 +148,15 @@ class Hunt(msgspec.Struct, frozen=True, kw_only=True):
         return [trial for trial in self.trials if trial.pattern]
 
     @property
+    def skipped_patterns(self) -> list[str]:
+        """The named patterns that ``--skip`` leaves out, by their own name or by that of one of their faults."""
+        names: list[str] = []
+        for left_out in self.left_out:
+            if left_out.why == SKIPPED:
+                names += left_out.patterns
+        return names
+
+    @property
     def found_kinds(self) -> list[ViolationKind]:
         """The kinds of violation that the search has found, the worst first."""
         found = {violation.kind for trial in self.search_trials for violation in trial.violations}

@@ -1,4 +1,9 @@
-"""Builds the page of a hunt."""
+"""Builds the page of a hunt: the `ResultPage` that the summary, the TUI and the reports lay out.
+
+A hunt runs *trials*, each with a pattern of faults on a new cluster, until one shows a *violation* such as lost data.
+It then *shrinks* that trial to the smallest command that still fails. The page leads with the worst kind of violation
+(``result.main``) and that command. Other kinds (``result.others``) follow, and then the table of all trials.
+"""
 
 from __future__ import annotations
 
@@ -32,49 +37,61 @@ from confman_tui.wording.of_repeats import repeat_notes
 
 _KIND = "hunt"
 _BRIEF_HAPPENINGS = 12
+"""A brief page lists this many of a trial's faults and elections."""
 
 
 def hunt_page(result: HuntResult) -> ResultPage:
-    verdict = result.verdict
-    badge = badge_of(verdict)
-    if not verdict.exit_code:
-        badge = replace(badge, state=words.NO_VIOLATION)
-    remarks = []
-    for reason in verdict.reasons:
-        if result.violation is not None and reason.finding is result.violation.finding:
-            remarks += _remarks_on(result.violation)
-        else:
-            remarks += remarks_of([reason], (), RemarkContext())
-    remarks += (Remark(_KIND, "note", text) for text in _notes(result))
-    extent = words.extent_text(result)
-    is_found = result.violation is not None
+    shown_trial = result.shown_trial
     return ResultPage(
         one_line(f"Hunt: {result.hunt.tested}", 200),
-        Headline(badge, extent, phrases=(HeadlineMetric(HeadlineTopic.OTHER, extent),) if extent else ()),
+        _headline(result),
         intro=tuple(_intro(result)),
-        **remark_fields(remarks),
-        events=_happenings_section(result.shown_trial, result.violation),
+        **remark_fields(_remarks(result)),
+        events=_happenings_section(shown_trial, result.violation),
         sections=(Section(trials_table(result), NO_TABLE, "wide"),),
-        repeat_commands=(shell_line(result.reproduce),) if is_found else (),
+        repeat_commands=() if result.violation is None else (shell_line(result.reproduce),),
         repeat_title=words.shrinking_text(result),
-        repeat_notes=repeat_notes(result.shown_trial.command_needs) if result.shown_trial is not None else (),
+        repeat_notes=() if shown_trial is None else repeat_notes(shown_trial.command_needs),
         other_violations=tuple(_other_violations(result)),
         id=one_line(result.run_id, 120),
         test_cases=_test_cases(result),
-        properties=(*verdict_properties(verdict), ("answer", words.answer_text(result))),
+        properties=(*verdict_properties(result.verdict), ("answer", words.answer_text(result))),
     )
 
 
 def page_so_far(result: HuntResult, *, is_searching: bool = False) -> ResultPage:
     """Return the page of a running hunt, which has no verdict until it finds a violation."""
     page = hunt_page(result)
-    if result.violation is not None:
-        if not is_searching:
-            return replace(page, repeat_title="Still shrinking. The smallest command so far:")
-        # The patterns that were not tried may still be.
-        failures = tuple(remark for remark in page.warnings if remark.status == "failed")
-        return replace(page, warnings=failures, repeat_title="Still searching. The command of the worst so far:")
-    return replace(page, head=Headline(Badge("…", words.so_far_text(result), "plain")), warnings=())
+    if result.violation is None:
+        no_verdict = Badge("…", words.so_far_text(result), "plain")
+        return replace(page, head=Headline(no_verdict), warnings=())
+    if not is_searching:
+        return replace(page, repeat_title="Still shrinking. The smallest command so far:")
+    # Leave out warnings such as that patterns were not tried: their turn may still come.
+    failures = tuple(remark for remark in page.warnings if remark.status == "failed")
+    return replace(page, warnings=failures, repeat_title="Still searching. The command of the worst so far:")
+
+
+def _headline(result: HuntResult) -> Headline:
+    badge = badge_of(result.verdict)
+    if not result.verdict.exit_code:
+        badge = replace(badge, state=words.NO_VIOLATION)
+    extent = words.extent_text(result)
+    phrases = (HeadlineMetric(HeadlineTopic.OTHER, extent),) if extent else ()
+    return Headline(badge, extent, phrases=phrases)
+
+
+def _remarks(result: HuntResult) -> list[Remark]:
+    """Return the remarks on each reason of the verdict, and then the notes."""
+    violation = result.violation
+    remarks = []
+    for reason in result.verdict.reasons:
+        if violation is not None and reason.finding is violation.finding:
+            remarks += _remarks_on(violation)
+        else:
+            remarks += remarks_of([reason], (), RemarkContext())
+    remarks += [Remark(_KIND, "note", text) for text in _notes(result)]
+    return remarks
 
 
 def _intro(result: HuntResult) -> Iterator[str]:
@@ -88,6 +105,7 @@ def _intro(result: HuntResult) -> Iterator[str]:
 
 
 def _remarks_on(violation: Violation) -> list[Remark]:
+    """Return a violation's remarks, with its advice. If it has no example, lines of the nodes' logs stand in."""
     remarks = remarks_of(reasons_of([violation.finding]), (), RemarkContext())
     return [
         replace(remark, advice=violation.advice, example=remark.example or log_table(violation.logged))
@@ -96,23 +114,24 @@ def _remarks_on(violation: Violation) -> list[Remark]:
 
 
 def _other_violations(result: HuntResult) -> Iterator[OtherViolation]:
-    shown = [] if result.violation is None else [result.violation.finding]
+    """Yield each kind of violation besides the main one, without what the page has said already."""
+    shown_findings = [] if result.violation is None else [result.violation.finding]
     for seen in result.others:
         remarks = []
-        if seen.violation.finding not in shown:  # one finding can be of several kinds
-            shown.append(seen.violation.finding)
+        if seen.violation.finding not in shown_findings:  # one finding can be of several kinds
+            shown_findings.append(seen.violation.finding)
             remarks += _remarks_on(seen.violation)
         if seen.shown_trial is not result.shown_trial:
-            remarks += (Remark(_KIND, "note", text) for text in _notes_on(seen))
+            remarks += [Remark(_KIND, "note", text) for text in _notes_on_violation(seen)]
         yield OtherViolation(
-            f"Also seen: {words.seen_text(seen)}",
-            tuple(remarks),
-            words.run_and_repeats_text(seen),
-            (shell_line(seen.shown_trial.command),),
+            title=f"Also seen: {words.seen_text(seen)}",
+            remarks=tuple(remarks),
+            repeat_title=words.run_and_repeats_text(seen),
+            repeat_commands=(shell_line(seen.shown_trial.command),),
         )
 
 
-def _notes_on(seen: SeenViolation) -> Iterator[str]:
+def _notes_on_violation(seen: SeenViolation) -> Iterator[str]:
     shown = seen.shown_trial
     yield from shown.notes
     if shown.setup.lose_unsynced and not seen.hunt.is_demo:
@@ -126,34 +145,48 @@ def _notes(result: HuntResult) -> Iterator[str]:
     hunt = result.hunt
     if hunt.skipped:
         yield words.skipped_text(hunt)
-    if busy := words.busy_machine_text(hunt):
-        yield busy
+    busy_machine = words.busy_machine_text(hunt)
+    if busy_machine:
+        yield busy_machine
     if result.main is not None:
-        yield from _notes_on(result.main)
-        if not hunt.keep_going:
-            return
-    if not result.counted_trials:
-        return
-    yield from (group.why for group in hunt.left_out if group.is_by_request and group.why != SKIPPED)
-    if unsynced := words.unsynced_text(result):
+        yield from _notes_on_violation(result.main)
+    ended_at_violation = result.main is not None and not hunt.keep_going
+    if result.counted_trials and not ended_at_violation:
+        yield from _notes_on_coverage(result)
+
+
+def _notes_on_coverage(result: HuntResult) -> Iterator[str]:
+    """Yield what the search has not tested, so that no reader takes it as proven."""
+    hunt = result.hunt
+    for left_out in hunt.left_out:
+        if left_out.is_by_request and left_out.why != SKIPPED:  # --skip has a note of its own
+            yield left_out.why
+    unsynced = words.unsynced_text(result)
+    if unsynced:
         yield unsynced
     if hunt.allowed_staleness:
         yield f"stale reads are not a violation: {hunt.allowed_staleness}"
-    passed = (trial for trial in result.counted_trials if not trial.violations)
-    yield from dict.fromkeys(text for trial in passed for text in trial.notes)
+    trial_notes: list[str] = []
+    for trial in result.counted_trials:
+        if not trial.violations:
+            trial_notes += trial.notes
+    yield from dict.fromkeys(trial_notes)
 
 
 def _happenings_section(trial: HuntTrial | None, violation: Violation | None) -> Section:
+    """List the faults and elections of the violation's trial. If the violation has an example, only name the trial."""
     if trial is None or violation is None:
         return Section(NO_TABLE)
+    saved_run = f"Its run, with the nodes' logs: {trial.run_id}" if trial.run_id else ""
     if violation.finding.example is not None:
-        run = f" Its run, with the nodes' logs: {trial.run_id}" if trial.run_id else ""
-        source = Table("", (), (), [f"The example is from trial {trial.number}.{run}"])
-        return Section(source, source)
+        source = f"The example is from trial {trial.number}."
+        if saved_run:
+            source += f" {saved_run}"
+        only_note = Table("", (), (), notes=[source])
+        return Section(only_note, brief=only_note)
     rows = [(f"{happening.at_s:.2f} s", happening.text) for happening in trial.happenings]
-    saved = f"Its run, with the nodes' logs: {trial.run_id}" if trial.run_id else ""
-    table = Table.of_pairs(f"What happened in trial {trial.number}", *rows, notes=[saved])
-    return Section(table, table.first(_BRIEF_HAPPENINGS))
+    table = Table.of_pairs(f"What happened in trial {trial.number}", *rows, notes=[saved_run])
+    return Section(table, brief=table.first(_BRIEF_HAPPENINGS))
 
 
 def trials_table(result: HuntResult) -> Table:
@@ -172,8 +205,16 @@ def trials_table(result: HuntResult) -> Table:
     notes = [f"{trial.number}: {trial.why_not_counted}" for trial in trials if trial.why_not_counted]
     if any(trial.violations and trial.other_writes for trial in trials):
         notes.append("After the + are the seeded keys and probe writes, which can be lost too.")
-    heading = ("trial", "outcome", "run", "writes", "time")
-    return Table("Trials", heading, rows, notes, 3, tones, ("run", "writes", "time"), long_columns=("outcome",))
+    return Table(
+        "Trials",
+        ("trial", "outcome", "run", "writes", "time"),
+        rows,
+        notes,
+        texts=3,
+        tones=tones,
+        optional_columns=("run", "writes", "time"),
+        long_columns=("outcome",),
+    )
 
 
 def trial_tone(trial: HuntTrial) -> Tone:
@@ -183,26 +224,39 @@ def trial_tone(trial: HuntTrial) -> Tone:
 
 
 def _test_cases(result: HuntResult) -> tuple[TestCase, ...]:
-    """Return a case for the hunt, and one for each named pattern, which is skipped unless a trial of it counts."""
+    """Return the cases that a CI server tracks."""
+    return (*_verdict_cases(result), *_other_violation_cases(result), *_pattern_cases(result))
+
+
+def _verdict_cases(result: HuntResult) -> list[TestCase]:
+    """Return a case for each failure of the hunt, or one case that passed."""
     failures = cases_of_failures(_KIND, result.verdict.reasons)
     if result.violation is not None:
+        # the violation fails the case that a hunt without one passes
         details = (*failures[0].details, words.shrinking_text(result), shell_line(result.reproduce))
         failures[0] = replace(failures[0], name="no violation", details=details)
-    cases = failures or [TestCase(_KIND, "no violation", message=words.tried_text(result))]
+    return failures or [TestCase(_KIND, "no violation", message=words.tried_text(result))]
+
+
+def _other_violation_cases(result: HuntResult) -> Iterator[TestCase]:
     for seen in result.others:
         for case in cases_of_failures(_KIND, reasons_of([seen.violation.finding])):
             details = (*case.details, words.run_and_repeats_text(seen), shell_line(seen.shown_trial.command))
-            cases.append(replace(case, name=seen.kind.value, details=details))
-    failed_patterns = {name for seen in result.all_seen for name in seen.patterns}
+            yield replace(case, name=seen.kind.value, details=details)
+
+
+def _pattern_cases(result: HuntResult) -> Iterator[TestCase]:
+    """Yield a case for each named pattern that passed or was skipped. One that failed has its violation's case."""
+    failed_patterns: set[str] = set()
+    for seen in result.all_seen:
+        failed_patterns.update(seen.patterns)
     for name in result.hunt.planned_patterns:
         if name in result.patterns_without_trial:
-            cases.append(TestCase("patterns", name, "skipped", "no trial of it counts"))
+            yield TestCase("patterns", name, "skipped", "no trial of it counts")
         elif name not in failed_patterns:
-            cases.append(TestCase("patterns", name))
-    for group in result.hunt.left_out:
-        if group.why == SKIPPED:
-            cases += (TestCase("patterns", name, "skipped", SKIPPED) for name in group.patterns)
-    return tuple(cases)
+            yield TestCase("patterns", name)
+    for name in result.hunt.skipped_patterns:
+        yield TestCase("patterns", name, "skipped", SKIPPED)
 
 
 def log_table(logged: Sequence[Happening]) -> Table:
@@ -210,4 +264,4 @@ def log_table(logged: Sequence[Happening]) -> Table:
     if not logged:
         return NO_TABLE
     rows = [(f"{line.at_s:z.2f} s", "", line.text) for line in logged]
-    return Table("First errors and marked lines", (), rows, (), 3, ["plain"] * len(rows))
+    return Table("First errors and marked lines", (), rows, texts=3, tones=["plain"] * len(rows))

@@ -1,4 +1,9 @@
-"""The sentences on a hunt and its trials."""
+"""The sentences on a hunt and its trials. An empty text means that there is nothing to say.
+
+A hunt first *searches*: each trial runs a named or a random pattern of faults on a new cluster. After a violation it
+*shrinks*: further trials leave out faults and operations, to find the smallest setup that still fails. A trial *counts*
+unless its ``why_not_counted`` says why it shows nothing.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +11,7 @@ from confman_tui.core.errors import Bottleneck
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import counted, format_span, name_list
 from confman_tui.hunt.coverage import dropped_bytes_in
-from confman_tui.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
+from confman_tui.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.hunt.result import HuntResult
 from confman_tui.hunt.seen import SeenViolation
 from confman_tui.results.verdict import finding_label
@@ -16,6 +21,7 @@ from confman_tui.settings.workload import OperationKind
 NO_VIOLATION = "no violation found"
 _KIND_LABELS = {ViolationKind.SWAPS: "lost or doubled swaps", ViolationKind.READS: "non-linearizable reads"}
 _SENT_BY_CHECKS = (OperationKind.GET, OperationKind.LIST, OperationKind.PUT, OperationKind.OVERWRITE)
+"""The operations that the checks send even if ``--skip`` takes them out of the load."""
 _SHRINKING_ENDS = {
     ShrinkingEnd.TIME_LIMIT: " until --shrink-for ran out",
     ShrinkingEnd.STOPPED: " until it was stopped",
@@ -25,13 +31,16 @@ _SHRINKING_ENDS = {
 def answer_text(result: HuntResult) -> str:
     """Return the verdict with where the violation was found, or with how much was tried."""
     state = str(result.verdict) if result.verdict.exit_code else NO_VIOLATION
-    return " · ".join(filter(None, (state, extent_text(result))))
+    extent = extent_text(result)
+    return f"{state} · {extent}" if extent else state
 
 
 def extent_text(result: HuntResult) -> str:
+    """Say when the violation was found or, without one, how many trials were run in what time."""
     hunt = result.hunt
-    if (found := hunt.finding_trial) is not None:
-        return f"found in trial {found.number}, after {_time_until_end_of(found, hunt)}"
+    trial = hunt.finding_trial
+    if trial is not None:
+        return f"found in trial {trial.number}, after {_time_until_end_of(trial, hunt)}"
     if not result.counted_trials:
         return ""
     return f"{counted(len(result.counted_trials), 'trial')} in {_time_until_end_of(hunt.trials[-1], hunt)}"
@@ -80,16 +89,22 @@ def shrinking_text(result: HuntResult) -> str:
     runs = _runs_text(result.main)
     if result.kind is ViolationKind.CRASH_AT_START:
         return runs
-    was_tried = any(not trial.pattern and trial.shrinks in (None, result.kind) for trial in hunt.trials)
-    if not was_tried and result.main.setup == hunt.finding_trial.setup:
+    shrinking_trials = [trial for trial in hunt.trials if not trial.pattern and trial.shrinks in (None, result.kind)]
+    if not shrinking_trials and result.main.setup == hunt.finding_trial.setup:
         return f"Not shrunk. {runs}"
-    end = _SHRINKING_ENDS.get(hunt.shrinking_end, "")
-    if removed := _removed_parts(hunt.finding_trial.setup, result.main.setup):
-        return f"Shrunk {', and '.join(removed)}{end and f',{end}'}. {runs}"
-    return f"Nothing could be left out{end}. {runs}"
+
+    early_end = _SHRINKING_ENDS.get(hunt.shrinking_end, "")
+    removed = _removed_parts(hunt.finding_trial.setup, result.main.setup)
+    if not removed:
+        return f"Nothing could be left out{early_end}. {runs}"
+    shrunk = f"Shrunk {', and '.join(removed)}"
+    if early_end:
+        shrunk += f",{early_end}"
+    return f"{shrunk}. {runs}"
 
 
 def _runs_text(seen: SeenViolation) -> str:
+    """Say how often a command has shown the violation. The text ends with a colon, since the command follows."""
     if seen.kind is ViolationKind.CRASH_AT_START:
         starts = counted(len(seen.hunt.trials), "start")
         return f"Seen in {len(seen.trials)} of {starts}, before any load or fault. Repeat this until it fails:"
@@ -125,10 +140,11 @@ def run_and_repeats_text(seen: SeenViolation) -> str:
 
 def skipped_text(hunt: Hunt) -> str:
     text = f"skipped (--skip): {', '.join(hunt.skipped)}"
-    patterns = (name for group in hunt.left_out if group.why == SKIPPED for name in group.patterns)
-    if with_skipped_faults := [name for name in patterns if name not in hunt.skipped]:
+    with_skipped_faults = [name for name in hunt.skipped_patterns if name not in hunt.skipped]
+    if with_skipped_faults:
         text += f"; that leaves out {', '.join(with_skipped_faults)}"
-    if still_sent := [name for name in hunt.skipped if name in _SENT_BY_CHECKS]:
+    still_sent = [name for name in hunt.skipped if name in _SENT_BY_CHECKS]
+    if still_sent:
         text += f"; the checks still need {name_list(still_sent)}"
     return text
 
@@ -150,7 +166,10 @@ def trial_title(trial: HuntTrial) -> str:
         return trial.pattern
     operations = trial.setup.operations
     load = "+".join(operations) if len(operations) <= 2 else f"{len(operations)} operations"
-    return f"{counted(trial.setup.fault_count, 'fault')}, {load}{', unsynced' if trial.setup.lose_unsynced else ''}"
+    title = f"{counted(trial.setup.fault_count, 'fault')}, {load}"
+    if trial.setup.lose_unsynced:
+        title += ", unsynced"
+    return title
 
 
 def stage_and_title(trial: HuntTrial) -> str:
@@ -174,7 +193,8 @@ def outcome_text(trial: HuntTrial) -> str:
 
 
 def explained_outcome_text(trial: HuntTrial) -> str:
-    return ": ".join(filter(None, (outcome_text(trial), trial.why_not_counted)))
+    outcome = outcome_text(trial)
+    return f"{outcome}: {trial.why_not_counted}" if trial.why_not_counted else outcome
 
 
 def busy_machine_text(hunt: Hunt) -> str:
@@ -182,9 +202,11 @@ def busy_machine_text(hunt: Hunt) -> str:
     busy = [trial for trial in hunt.trials if trial.on_busy_machine]
     if not busy:
         return ""
-    uncounted = sum(bool(trial.why_not_counted) for trial in busy)
-    lost = f", of which {uncounted} did not count" if uncounted else ""
-    return f"{Bottleneck.OTHER_PROGRAMS.label}: other programs filled it in {counted(len(busy), 'trial')}{lost}"
+    text = f"{Bottleneck.OTHER_PROGRAMS.label}: other programs filled it in {counted(len(busy), 'trial')}"
+    uncounted = sum(1 for trial in busy if trial.why_not_counted)
+    if uncounted:
+        text += f", of which {uncounted} did not count"
+    return text
 
 
 def trial_line(trial: HuntTrial) -> str:
@@ -193,8 +215,10 @@ def trial_line(trial: HuntTrial) -> str:
 
 def aim_text(trial: HuntTrial) -> str:
     """Return the rule that the trial's pattern is aimed at or, if it has no name, its faults."""
-    rules = (f"rule: {pattern.rule}" for pattern in PATTERNS if pattern.name == trial.pattern)
-    return next(rules, trial.setup.faults.removesuffix(f"; {ENDING}"))
+    for pattern in PATTERNS:
+        if pattern.name == trial.pattern:
+            return f"rule: {pattern.rule}"
+    return trial.setup.faults.removesuffix(f"; {ENDING}")
 
 
 def so_far_text(result: HuntResult) -> str:
@@ -206,9 +230,14 @@ def so_far_text(result: HuntResult) -> str:
 
 def announcement_text(hunt: Hunt, limit_s: float | None, random_until_s: float | None) -> str:
     """Return the line that is shown first. Random patterns are tried until ``random_until_s``, if that is given."""
-    parts = [counted(len(hunt.planned_patterns), "named pattern")] if hunt.planned_patterns else []
+    stages = []
+    if hunt.planned_patterns:
+        stages.append(counted(len(hunt.planned_patterns), "named pattern"))
     if random_until_s is not None:
-        parts.append("random ones" if limit_s else f"random ones until {random_until_s / 60:g} min have passed")
-    limit = f", for {limit_s:g} s" if limit_s else ""
-    skipped = f", without {', '.join(hunt.skipped)}" if hunt.skipped else ""
-    return f"hunting on {hunt.tested}: {', then '.join(parts)}{limit}{skipped} (--seed {hunt.seed})"
+        stages.append("random ones" if limit_s else f"random ones until {random_until_s / 60:g} min have passed")
+    text = f"hunting on {hunt.tested}: {', then '.join(stages)}"
+    if limit_s:
+        text += f", for {limit_s:g} s"
+    if hunt.skipped:
+        text += f", without {', '.join(hunt.skipped)}"
+    return f"{text} (--seed {hunt.seed})"

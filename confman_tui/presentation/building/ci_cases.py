@@ -38,10 +38,19 @@ _MAX_LISTED_KEYS = 20
 
 
 def failed_case(group: str, name: str, finding: Finding, text: str, seconds: float | None = None) -> TestCase:
+    """Return the case of a finding that did not pass: an error if nothing was decided, and otherwise a failure."""
     is_error = finding.exit_code in (EXIT_INTERRUPTED, EXIT_INCONCLUSIVE)
     example = example_table(finding.example)
-    details = tuple(filter(None, (*finding.evidence.notes, example.title, *example.lines(), *example.notes)))
-    return TestCase(group, name, "error" if is_error else "failure", text, finding.word, details, seconds)
+    lines = (*finding.evidence.notes, example.title, *example.lines(), *example.notes)
+    return TestCase(
+        group,
+        name,
+        outcome="error" if is_error else "failure",
+        message=text,
+        type=finding.word,
+        details=tuple(line for line in lines if line),
+        seconds=seconds,
+    )
 
 
 def cases_of_failures(group: str, reasons: Iterable[VerdictReason], names: NodeNames = NO_NAMES) -> list[TestCase]:
@@ -75,8 +84,9 @@ def drill_cases(drill: DrillResult) -> list[TestCase]:
     cases = [_threshold_case("drill", threshold, duration_s, verdict) for threshold in thresholds]
     names = names_of(runs_in(drill))
     limits = TestCase("drill", "every round within its limits")
-    if broken := [reason_text(reason, names) for reason in verdict.reasons if reason.code == EXIT_UNAVAILABLE]:
-        limits = TestCase("drill", limits.name, "failure", "; ".join(broken), "unavailable")
+    exceeded = [reason_text(reason, names) for reason in verdict.reasons if reason.code == EXIT_UNAVAILABLE]
+    if exceeded:
+        limits = replace(limits, outcome="failure", message="; ".join(exceeded), type="unavailable")
     return [*cases, limits, *_correctness_cases("drill", drill, verdict)]
 
 
@@ -86,52 +96,71 @@ def series_cases(series: RunSeries) -> list[TestCase]:
     names = names_of(runs_in(series))
     if series.capacity is not None:
         group = series.scenarios[0]
-        passed = TestCase(group, "capacity", message=series.capacity.result_text)
-        return [
-            failed_case(group, "capacity", reason.finding, reason_text(reason, names))
-            for reason in verdict.failures[:1]
-        ] or [passed]
-    of_steps = [
-        case
-        for point in series.points
-        for result in point.results
-        for case in scenario_cases(result, f"{result.name}.{step_value_text(series.kind, point.value)}")
-    ]
-    own = cases_of_failures(series.kind, (reason for reason in verdict.reasons if not reason.part), names)
-    return [*of_steps, *own] or [incomplete_run_case(series.kind)]
+        if not verdict.failures:
+            return [TestCase(group, "capacity", message=series.capacity.result_text)]
+        worst = verdict.failures[0]
+        return [failed_case(group, "capacity", worst.finding, reason_text(worst, names))]
+
+    cases = []
+    for point in series.points:
+        for result in point.results:
+            cases += scenario_cases(result, f"{result.name}.{step_value_text(series.kind, point.value)}")
+    reasons_of_whole_series = [reason for reason in verdict.reasons if not reason.part]
+    cases += cases_of_failures(series.kind, reasons_of_whole_series, names)
+    return cases or [incomplete_run_case(series.kind)]
 
 
 def watch_cases(verdict: Verdict, health: HealthRecord, summary: str) -> list[TestCase]:
-    case = TestCase("watch", "elections within their thresholds")
+    """Return the case of the elections, which any failure but an alarm fails, and one for any alarms."""
     alarms = [alarm.text for alarm in blocking_alarms(health)]
-    reasons = {reason.word for reason in verdict.reasons}
-    only_alarms = alarms and verdict.exit_code == EXIT_UNHEALTHY and Reason.THRESHOLD_FAILED not in reasons
-    if verdict.exit_code != EXIT_OK and not only_alarms:
-        case = TestCase("watch", case.name, "failure", f"{verdict}: {summary}", verdict.main_reason)
+    has_failed_threshold = any(reason.word == Reason.THRESHOLD_FAILED for reason in verdict.reasons)
+    only_alarms_failed = alarms and verdict.exit_code == EXIT_UNHEALTHY and not has_failed_threshold
+
+    elections = TestCase("watch", "elections within their thresholds")
+    if verdict.exit_code != EXIT_OK and not only_alarms_failed:
+        elections = replace(elections, outcome="failure", message=f"{verdict}: {summary}", type=verdict.main_reason)
     if not alarms:
-        return [case]
-    return [case, TestCase("watch", "no alarm blocked writes", "failure", "; ".join(alarms), "alarm")]
+        return [elections]
+    return [elections, TestCase("watch", "no alarm blocked writes", "failure", "; ".join(alarms), "alarm")]
 
 
 def _correctness_cases(group: str, result: ScenarioResult | DrillResult, verdict: Verdict) -> Iterator[TestCase]:
     """Yield a case for each check, and for each other reason why the result did not pass. A case fails only for a
     failure of the verdict, and each failure has a case, here or among the thresholds and the drill's limits."""
     names = names_of(runs_in(result))
-    checks = {finding.check: finding for finding in findings_of(result)}
+    yield from _check_cases(group, result, verdict, names)
+
+    codes_with_own_case = [EXIT_THRESHOLD]
+    if isinstance(result, DrillResult):
+        codes_with_own_case.append(EXIT_UNAVAILABLE)
+    others = [
+        reason for reason in verdict.failures if not reason.finding.check and reason.code not in codes_with_own_case
+    ]
+    yield from cases_of_failures(group, others, names)
+
+
+def _check_cases(
+    group: str, result: ScenarioResult | DrillResult, verdict: Verdict, names: NodeNames
+) -> Iterator[TestCase]:
+    """Yield a case for each check, beginning with durability."""
+    # in reverse, so that a check's worst failure is the one that stays
     failed = {reason.finding.check: reason.finding for reason in reversed(verdict.failures) if reason.finding.check}
-    shown = {check: shown_finding(finding, [result], names) for check, finding in (checks | failed).items()}
+    finding_by_check = {finding.check: finding for finding in findings_of(result)} | failed
+    shown = {check: shown_finding(finding, [result], names) for check, finding in finding_by_check.items()}
+
+    durability = shown.pop(DURABILITY, None)
     verification = result.measured.verification if isinstance(result, DrillResult) else result.verification
     only_reads = isinstance(result, ScenarioResult) and verification is None and not result.outcome.writes_ok
+    # a run that only reads gets a skipped case, unless its thresholds give it cases already
     if DURABILITY in failed or not (only_reads and result.thresholds):
-        yield _durability_case(group, verification, shown.get(DURABILITY), has_failed=DURABILITY in failed)
+        yield _durability_case(group, verification or Verification(), durability, has_failed=DURABILITY in failed)
+
     for check, finding in shown.items():
-        if check in failed and check != DURABILITY:
+        if check in failed:
             yield failed_case(group, check, finding, finding.summary)
-        elif check != DURABILITY:
-            yield TestCase(group, check, message=": ".join(filter(None, (finding.status, finding.summary))))
-    covered = (EXIT_THRESHOLD, EXIT_UNAVAILABLE) if isinstance(result, DrillResult) else (EXIT_THRESHOLD,)
-    others = (reason for reason in verdict.failures if not reason.finding.check and reason.code not in covered)
-    yield from cases_of_failures(group, others, names)
+        else:
+            message = ": ".join(text for text in (finding.status, finding.summary) if text)
+            yield TestCase(group, check, message=message)
 
 
 def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float, verdict: Verdict) -> TestCase:
@@ -151,16 +180,26 @@ def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float, 
     return TestCase(group, name, message=warning, seconds=seconds)
 
 
-def _durability_case(group: str, v: Verification | None, finding: Finding | None, *, has_failed: bool) -> TestCase:
-    v = v or Verification()
-    seconds = round(v.seconds, 3)
-    if finding is None or not (has_failed or v.conclusive):
+def _durability_case(group: str, writes: Verification, finding: Finding | None, *, has_failed: bool) -> TestCase:
+    seconds = round(writes.seconds, 3)
+    if finding is None or not (has_failed or writes.conclusive):
         return TestCase(group, _DURABILITY_CASE_NAME, "skipped", "no writes were verified", seconds=seconds)
     if not has_failed:
         return TestCase(group, _DURABILITY_CASE_NAME, seconds=seconds)
-    kind = "lost" if v.lost else "diverged" if v.diverged else "phantom" if v.phantom else "not judged"
-    keys = [f"{one.breach}: {one.key}" for one in v.broken[:_MAX_LISTED_KEYS]]
-    if (more := v.lost + v.diverged + v.phantom - len(keys)) > 0:
-        keys.append(f"{more:,} more; the run's _lost.csv lists up to 1,000")
+
+    keys = [f"{violation.breach}: {violation.key}" for violation in writes.broken[:_MAX_LISTED_KEYS]]
+    unlisted = writes.lost + writes.diverged + writes.phantom - len(keys)
+    if unlisted > 0:
+        keys.append(f"{unlisted:,} more; the run's _lost.csv lists up to 1,000")
     case = failed_case(group, _DURABILITY_CASE_NAME, finding, finding.summary, seconds)
-    return replace(case, type=kind, details=(*case.details, *keys))
+    return replace(case, type=_durability_failure_type(writes), details=(*case.details, *keys))
+
+
+def _durability_failure_type(writes: Verification) -> str:
+    if writes.lost:
+        return "lost"
+    if writes.diverged:
+        return "diverged"
+    if writes.phantom:
+        return "phantom"
+    return "not judged"

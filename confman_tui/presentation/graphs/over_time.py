@@ -1,4 +1,7 @@
-"""Builds the lines over time for reports: latencies, failures, watch events and lease renewals."""
+"""Builds the lines over time for reports: latencies, failures, watch events and lease renewals.
+
+Samples have epoch times. In the lines, x is in seconds from the epoch time ``origin``.
+"""
 
 from __future__ import annotations
 
@@ -29,63 +32,100 @@ _S = TypeVar("_S", bound=RequestStep | SecondsBucket | StreamSample)
 
 def sample_points(samples: Sequence[_S], origin: float, value: Callable[[_S], float | None]) -> list[Point | None]:
     """Return a line of steps: level at ``value(sample)`` for each sample's period, since a slope would show values that
-    were not measured. x is in seconds from the epoch time ``origin``. None marks a gap in the samples or the values."""
+    were not measured. None marks a gap in the samples or the values."""
     points: list[Point | None] = []
-    for one in samples:
-        y, start, end = value(one), one.start - origin, one.end - origin
+    for sample in samples:
+        y = value(sample)
+        start = sample.start - origin
+        end = sample.end - origin
         last = points[-1] if points else None
-        if last is not None and (y is None or start - last[0] > MAX_GAP_S):
-            points.append(last := None)
-        if y is not None and last is not None and last[1] == y:
-            points[-1] = end, y
-        elif y is not None:
-            points += (start if last is None else last[0], y), (end, y)
+        if y is None:
+            if last is not None:
+                points.append(None)
+            continue
+        if last is None:
+            points += [(start, y), (end, y)]
+            continue
+        last_x, last_y = last
+        if start - last_x > MAX_GAP_S:
+            points += [None, (start, y), (end, y)]
+        elif y == last_y:
+            points[-1] = (end, y)
+        else:
+            points += [(last_x, y), (end, y)]
     return points
 
 
 def latency_lines(steps: Sequence[RequestStep], origin: float) -> list[Line]:
     """Return lines of the percentiles and dots for the maximum, in ms; the highest come last, so peaks stay visible."""
+    lines = [_percentile_line(name, steps, origin) for name in ("p50", "p95", "p99")]
+    dots = []
+    for step in steps:
+        if step.max_us:
+            middle = (step.start + step.end) / 2
+            dots.append((middle - origin, step.max_us / 1000))
+    lines.append(Line("max", "max", dots, "dots"))
+    return lines
 
-    def line(name: str) -> Line:
-        return Line(
-            name, name, sample_points(steps, origin, lambda one: (us := getattr(one, f"{name}_us")) and us / 1000)
-        )
 
-    dots = [((one.start + one.end) / 2 - origin, one.max_us / 1000) for one in steps if one.max_us]
-    return [*map(line, ("p50", "p95", "p99")), Line("max", "max", dots, "dots")]
+def _percentile_line(name: str, steps: Sequence[RequestStep], origin: float) -> Line:
+    def latency_ms(step: RequestStep) -> float | None:
+        us: int | None = getattr(step, f"{name}_us")
+        return us / 1000 if us else us
+
+    return Line(name, name, sample_points(steps, origin, latency_ms))
 
 
 def wait_lines(waits: WaitLog, origin: float, end: float) -> Iterator[Line]:
     """Yield the age of the oldest open request and, by cause, how long failed requests waited, in ms."""
-    ages: list[Point | None] = []
-    drawn_until = origin
-    for sent, until in waits.open_requests:
-        since, until = max(sent + MIN_OPEN_AGE_S, drawn_until), min(until, end)
-        if since < until:
-            # evenly spaced on the logarithmic axis
-            first, factor = since - sent, (until - sent) / (since - sent)
-            spaced = (first * factor ** (step / _POINTS_PER_AGE_LINE) for step in range(_POINTS_PER_AGE_LINE + 1))
-            ages += (*((sent + age_s - origin, age_s * 1000) for age_s in spaced), None)
-            drawn_until = until
+    ages = _oldest_request_ages(waits, origin, end)
     if ages:
         yield Line("stall", OLDEST_REQUEST, ages)
     failures = waits.failures_between(origin, end)
     for cause, role in _CAUSE_ROLES.items():
-        if dots := [(one.at - origin, float(one.waited_ms)) for one in failures if one.cause is cause]:
+        dots = [(failure.at - origin, float(failure.waited_ms)) for failure in failures if failure.cause is cause]
+        if dots:
             yield Line(role, f"failed: {CAUSE_TEXT[cause]}", dots, "crosses")
+
+
+def _oldest_request_ages(waits: WaitLog, origin: float, end: float) -> list[Point | None]:
+    """Return a rising curve for each request that was the oldest open one. It begins where the previous one ends."""
+    points: list[Point | None] = []
+    drawn_until = origin
+    for sent, open_until in waits.open_requests:
+        since = max(sent + MIN_OPEN_AGE_S, drawn_until)
+        until = min(open_until, end)
+        if since >= until:
+            continue
+        first_age_s = since - sent
+        growth = (until - sent) / first_age_s
+        for step in range(_POINTS_PER_AGE_LINE + 1):
+            age_s = first_age_s * growth ** (step / _POINTS_PER_AGE_LINE)  # evenly spaced on the logarithmic axis
+            points.append((sent + age_s - origin, age_s * 1000))
+        points.append(None)
+        drawn_until = until
+    return points
 
 
 def failure_lines(
     samples: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
 ) -> dict[Cause, Line]:
-    """Return stacked bars of failures per second by cause; x is in seconds from the epoch time ``origin``."""
-    bars: dict[Cause, list[Point]] = {cause: [] for cause in Cause}
-    for one in samples:
-        below, failed = 0.0, rates(one)
-        for cause in filter(failed.get, bars):
-            bars[cause] += (one.start - origin, below), (one.end - origin, below + failed[cause])
-            below += failed[cause]
-    return {cause: Line(_CAUSE_ROLES[cause], CAUSE_TEXT[cause], bars[cause], "bars") for cause in bars if bars[cause]}
+    """Return stacked bars of failures per second, for each cause that occurred."""
+    corners_by_cause: dict[Cause, list[Point]] = {cause: [] for cause in Cause}
+    for sample in samples:
+        rate_by_cause = rates(sample)
+        bottom = 0.0
+        for cause, corners in corners_by_cause.items():
+            rate = rate_by_cause.get(cause)
+            if rate:
+                top = bottom + rate
+                corners += [(sample.start - origin, bottom), (sample.end - origin, top)]
+                bottom = top
+    return {
+        cause: Line(_CAUSE_ROLES[cause], CAUSE_TEXT[cause], corners, "bars")
+        for cause, corners in corners_by_cause.items()
+        if corners
+    }
 
 
 class StreamGraphDefinition(msgspec.Struct, frozen=True):
@@ -101,19 +141,30 @@ class StreamGraphDefinition(msgspec.Struct, frozen=True):
     def lines(
         self, samples: Sequence[StreamSample], origin: float, name_of: NodeNames, roles: Sequence[str]
     ) -> list[Line]:
-        """Return a latency line (ms) per node, with gaps where the node has no samples. x is in seconds from the epoch
-        time ``origin``; ``name_of`` gives a node's display name, and ``roles`` are the lines' colour keys."""
+        """Return a latency line (ms) per node, with gaps where the node has no samples. ``roles`` are the lines' colour
+        keys, which are used in turn."""
+        nodes: set[str] = set()
+        for sample in samples:
+            nodes.update(self.latencies(sample))
+        return [
+            Line(role, name_of(node), self._points_of(node, samples, origin))
+            for node, role in zip(sorted(nodes), cycle(roles))
+        ]
 
-        def line(node: str, role: str) -> Line:
-            return Line(role, name_of(node), sample_points(samples, origin, lambda one: self.latencies(one).get(node)))
-
-        return list(map(line, sorted({node for one in samples for node in self.latencies(one)}), cycle(roles)))
+    def _points_of(self, node: str, samples: Sequence[StreamSample], origin: float) -> list[Point | None]:
+        return sample_points(samples, origin, lambda sample: self.latencies(sample).get(node))
 
 
 def _lease_status(sample: StreamSample) -> str:
-    lost = ((sample.revoked, "revoked early"), (sample.expired, "expired"))
-    parts = [f"{count:,} {word}" for count, word in lost if count]
-    return "" if sample.alive is None else ", ".join([*parts, f"{sample.alive:,} alive"])
+    if sample.alive is None:
+        return ""
+    parts = []
+    if sample.revoked:
+        parts.append(f"{sample.revoked:,} revoked early")
+    if sample.expired:
+        parts.append(f"{sample.expired:,} expired")
+    parts.append(f"{sample.alive:,} alive")
+    return ", ".join(parts)
 
 
 WATCH_GRAPH = StreamGraphDefinition(

@@ -1,4 +1,9 @@
-"""Divides a saved run's requests into the steps that a report draws: tenths of a second where these are known."""
+"""Divides a saved run's requests into the steps that a report draws: tenths of a second where these are known.
+
+A run is saved in *buckets* of a second or more. A bucket may also have *slices*: its requests by tenth of a second,
+without the tenths in which none ended. A *step* is the period that a graph draws as one level. It is made of one, two
+or five slices if the run is short enough for that, and is otherwise a whole bucket.
+"""
 
 from __future__ import annotations
 
@@ -21,40 +26,71 @@ def step_length_s(buckets: Sequence[SecondsBucket]) -> float | None:
     if not any(bucket.slices for bucket in buckets):
         return None
     length_s = buckets[-1].end - buckets[0].start
-    return next((step_s for step_s in _FINE_STEPS_S if length_s / step_s <= MAX_STEPS), None)
+    for step_s in _FINE_STEPS_S:
+        if length_s / step_s <= MAX_STEPS:
+            return step_s
+    return None
 
 
 def chart_steps(buckets: Sequence[SecondsBucket]) -> list[RequestStep]:
-    """Return steps that cover the buckets. A fragment of a step, as at a run's end, joins its neighbour: a few requests
-    in a few milliseconds are no rate."""
+    """Return steps that cover the buckets."""
     step_s = step_length_s(buckets)
+    steps: list[RequestStep] = []
     if step_s is None:
-        steps = [step for bucket in buckets for step in bucket.steps(fine=False)]
-    else:
-        fine = _slices_and_gaps(buckets)
-        steps = [_merged([*same]) for _, same in groupby(fine, lambda one: (one.start + one.end) / 2 // step_s)]
-    shortest_s, joined = 0.9 * (step_s or 0.5), list[RequestStep]()
+        for bucket in buckets:
+            steps += bucket.steps(fine=False)
+        return _without_fragments(steps, shortest_s=0.9 * 0.5)
+
+    def step_number(piece: RequestStep) -> float:
+        middle = (piece.start + piece.end) / 2
+        return middle // step_s
+
+    for _, pieces in groupby(_slices_and_gaps(buckets), step_number):
+        steps.append(_merged(list(pieces)))
+    return _without_fragments(steps, shortest_s=0.9 * step_s)
+
+
+def _without_fragments(steps: Sequence[RequestStep], shortest_s: float) -> list[RequestStep]:
+    """Join each fragment of a step, as at a run's end, to its neighbour: a few requests in a few milliseconds are no
+    rate."""
+    joined: list[RequestStep] = []
     for step in steps:
-        if joined and min(step.end - step.start, joined[-1].end - joined[-1].start) < shortest_s:
+        if joined and min(_length_s(step), _length_s(joined[-1])) < shortest_s:
             joined[-1] = _merged((joined[-1], step))
         else:
             joined.append(step)
     return joined
 
 
+def _length_s(step: RequestStep) -> float:
+    return step.end - step.start
+
+
 def _slices_and_gaps(buckets: Sequence[SecondsBucket]) -> Iterator[RequestStep]:
-    """Yield the slices in order of time, and empty steps for the times in which no request ended. A late worker's
-    slices are in a later bucket than their time."""
-    at, last = buckets[0].start, buckets[-1].end
-    slices = [step for bucket in buckets if bucket.ok or bucket.failed for step in bucket.steps(fine=True)]
-    for step in (*sorted(slices, key=lambda one: one.start), _empty_step(last, last)):
-        while at < step.start - 1e-3:
-            end = min((round(at * SLICES_PER_S, 2) // 1 + 1) * _SLICE_S, step.start)
-            yield _empty_step(at, end)
-            at = end
+    """Yield the slices in order of time, and empty steps for the times in which no request ended."""
+    slices: list[RequestStep] = []
+    for bucket in buckets:
+        if bucket.ok or bucket.failed:
+            slices += bucket.steps(fine=True)
+    slices.sort(key=lambda step: step.start)  # a late worker's slices are in a later bucket than their time
+    run_end = buckets[-1].end
+    slices.append(_empty_step(run_end, run_end))  # not yielded, but has the gap before it filled
+
+    covered_until = buckets[0].start
+    for step in slices:
+        while covered_until < step.start - 1e-3:
+            gap_end = min(_next_slice_start(covered_until), step.start)
+            yield _empty_step(covered_until, gap_end)
+            covered_until = gap_end
         if step.start < step.end:
             yield step
-            at = max(at, step.end)
+            covered_until = max(covered_until, step.end)
+
+
+def _next_slice_start(at: float) -> float:
+    # rounded first, since a slice's start can be just below its exact time as a float
+    slice_number = round(at * SLICES_PER_S, 2) // 1
+    return (slice_number + 1) * _SLICE_S
 
 
 def _empty_step(start: float, end: float) -> RequestStep:
@@ -62,7 +98,14 @@ def _empty_step(start: float, end: float) -> RequestStep:
 
 
 def _merged(steps: Sequence[RequestStep]) -> RequestStep:
-    end = max(step.end for step in steps)
-    failed = sum((Counter(step.failed) for step in steps), Counter[Cause]())
-    counts = sum(step.reads_ok for step in steps), sum(step.writes_ok for step in steps), failed
-    return RequestStep(steps[0].start, end, *counts, **RequestStep.highest_percentiles(steps))
+    failed: Counter[Cause] = Counter()
+    for step in steps:
+        failed += Counter(step.failed)
+    return RequestStep(
+        start=steps[0].start,
+        end=max(step.end for step in steps),
+        reads_ok=sum(step.reads_ok for step in steps),
+        writes_ok=sum(step.writes_ok for step in steps),
+        failed=failed,
+        **RequestStep.highest_percentiles(steps),
+    )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from confman_tui.cluster.states import STATE_TEXT
@@ -22,9 +22,9 @@ from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.incident_text import IncidentKind
 
 _TICK_INTERVALS_S = (
-    *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
-    *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
-)
+    0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400,
+)  # fmt: skip
+_MAX_TICK_INTERVALS = 10
 _OTHER_SPANS_LEGEND = {
     "no-leader": "no leader known",
     "no-writes": "write downtime",
@@ -34,72 +34,96 @@ _OTHER_SPANS_LEGEND = {
 
 
 def time_charts(data: TimeChartData) -> TimeGraphs:
-    graphs = (
-        [(throughput_graph(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
-    )
-    graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCH_GRAPH, LEASE_GRAPH)]
+    """Return the graphs that have something to show, each with its height, and the lanes below them."""
+    graphs: list[tuple[Graph | None, int]] = []
+    if data.rows:
+        graphs.append((throughput_graph(data), 170))
+        graphs.append((_latency_graph(data), 190))
+        graphs.append((_failures_graph(data), 90))
+    graphs.append((_watch_or_lease_graph(data, WATCH_GRAPH), 170))
+    graphs.append((_watch_or_lease_graph(data, LEASE_GRAPH), 170))
     shown = [(graph, height) for graph, height in graphs if graph]
     return TimeGraphs(shown, _cluster_swimlanes(data), _hover_data(data))
 
 
 def _time_axis(length_s: float) -> Axis:
-    step = next((float(step) for step in _TICK_INTERVALS_S if length_s / step <= 10), 86_400.0)
-    ticks = tuple((index * step, format_elapsed(index * step)) for index in range(int(length_s / step + 1e-9) + 1))
+    fitting = [interval_s for interval_s in _TICK_INTERVALS_S if length_s / interval_s <= _MAX_TICK_INTERVALS]
+    interval_s = float(min(fitting, default=_TICK_INTERVALS_S[-1]))
+    tick_count = int(length_s / interval_s + 1e-9) + 1
+    ticks = tuple((index * interval_s, format_elapsed(index * interval_s)) for index in range(tick_count))
     return Axis(0.0, length_s, unit=AxisUnit.SECONDS, fixed_ticks=ticks)
 
 
 def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
-    warmup = [Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s)] if data.warmup_s else []
-    gaps = [Mark(gap.start_s, gap.tooltip, "gap", gap.end_s) for gap in data.downtime_spans]
-    lines = [flag for flag in data.incident_marks if flag.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
-    return (*warmup, *data.gap_marks, *gaps, *lines)
+    """Return what every graph shows behind its lines: shaded periods, faults and elections."""
+    marks = []
+    if data.warmup_s:
+        marks.append(Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s))
+    marks += data.gap_marks
+    marks += [Mark(downtime.start_s, downtime.tooltip, "gap", downtime.end_s) for downtime in data.downtime_spans]
+    marks += [mark for mark in data.incident_marks if mark.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
+    return tuple(marks)
+
+
+def _y_values(lines: Iterable[Line]) -> list[float]:
+    values = []
+    for line in lines:
+        values += [point[1] for point in line.points if point is not None]
+    return values
 
 
 def throughput_graph(data: TimeChartData) -> Graph:
+    """Plot the successful requests per second, with reads stacked on writes, and an open loop's target."""
+
+    def rate_points(count: Callable[[RequestStep], float]) -> list[Point]:
+        points = sample_points(data.steps, data.origin, lambda step: _rate(count(step), step))
+        return [point for point in points if point is not None]
+
     rows = data.rows
-
-    def rates(count: Callable[[RequestStep], float]) -> list[Point]:
-        return list(filter(None, sample_points(data.steps, data.origin, lambda step: _rate(count(step), step))))
-
     lines: list[Line] = []
+    writes: list[Point] = []
     if any(row.writes_ok for row in rows):
-        lines.append(Line("writes", "writes", rates(lambda step: step.writes_ok), "area"))
+        writes = rate_points(lambda step: step.writes_ok)
+        lines.append(Line("writes", "writes", writes, "area"))
     if any(row.reads_ok for row in rows):
-        floor = [point for line in lines for point in line.points if point is not None]
-        lines.append(Line("reads", "reads", rates(lambda step: step.reads_ok + step.writes_ok), "area", floor))
-    highest = max((point[1] for line in lines for point in line.points if point is not None), default=1.0)
+        reads_and_writes = rate_points(lambda step: step.reads_ok + step.writes_ok)
+        lines.append(Line("reads", "reads", reads_and_writes, "area", floor=writes))
+    highest = max(_y_values(lines), default=1.0)
     if any(row.rate for row in rows):
         target = sample_points(rows, data.origin, lambda row: row.rate)
         lines.append(Line("asked", "target (--rate)", target))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
-    about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
-    x = _time_axis(data.length_s)
+
+    about = "Successful requests per second"
+    about += ", reads on top of writes." if len(lines) > 1 else "."
+    about += _step_length_text(data, "the mean of")
     y = Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
-    return Graph("Throughput", about + _point_span_text(data, "the mean of"), x, y, tuple(lines), _event_marks(data))
+    return Graph("Throughput", about, _time_axis(data.length_s), y, tuple(lines), _event_marks(data))
 
 
 def _latency_graph(data: TimeChartData) -> Graph | None:
-    lines = latency_lines(data.steps, data.origin)
-    drawn = [point[1] for line in lines for point in line.points if point]
-    waited = [point[1] for line in data.wait_lines for point in line.points if point]
-    if not (drawn or waited):
+    percentile_lines = latency_lines(data.steps, data.origin)
+    latencies_ms = _y_values(percentile_lines)
+    waits_ms = _y_values(data.wait_lines)
+    if not latencies_ms and not waits_ms:
         return None
     # a refusal within microseconds does not stretch the axis
-    drawn += [value for value in waited if value > min(drawn, default=0.0)]
-    lines += data.wait_lines
+    fastest_ms = min(latencies_ms, default=0.0)
+    y = Axis.log_covering(latencies_ms + [wait_ms for wait_ms in waits_ms if wait_ms > fastest_ms])
+
     about = "Milliseconds (logarithmic); the percentiles are of the requests that succeeded."
     if data.seconds_per_step < 1:
         about += f" Each step is {data.seconds_per_step:g} s, or longer where that has too few requests."
     else:
-        about += _point_span_text(data, "the max of")
-    return Graph(
-        "Latency", about, _time_axis(data.length_s), Axis.log_covering(drawn), tuple(lines), _event_marks(data)
-    )
+        about += _step_length_text(data, "the max of")
+    lines = (*percentile_lines, *data.wait_lines)
+    return Graph("Latency", about, _time_axis(data.length_s), y, lines, _event_marks(data))
 
 
 def _watch_or_lease_graph(data: TimeChartData, view: StreamGraphDefinition) -> Graph | None:
-    lines = view.lines(data.streams, data.origin, data.name_of, [f"member-{number}" for number in range(9)])
-    values = [point[1] for line in lines for point in line.points if point]
+    roles = [f"member-{number}" for number in range(9)]
+    lines = view.lines(data.streams, data.origin, data.name_of, roles)
+    values = _y_values(lines)
     if not values:
         return None
     title = f"{view.title.capitalize()} latency"
@@ -114,8 +138,8 @@ def _failures_graph(data: TimeChartData) -> Graph | None:
     lines = tuple(failure_lines(data.steps, data.origin, rates).values())
     if not lines:
         return None
-    highest = max(point[1] for line in lines for point in line.points if point)
-    about = "Failed requests per second, by cause." + _point_span_text(data, "the mean of")
+    highest = max(_y_values(lines))
+    about = "Failed requests per second, by cause." + _step_length_text(data, "the mean of")
     return Graph("Failures", about, _time_axis(data.length_s), Axis.up_to(highest, 3), lines, _event_marks(data))
 
 
@@ -123,7 +147,7 @@ def _rate(count: float, step: RequestStep) -> float:
     return count / max(step.end - step.start, 1e-3)
 
 
-def _point_span_text(data: TimeChartData, aggregation: str) -> str:
+def _step_length_text(data: TimeChartData, aggregation: str) -> str:
     return f" Each step is {aggregation} {data.seconds_per_step:g} s."
 
 
@@ -140,28 +164,35 @@ def _cluster_swimlanes(data: TimeChartData) -> Swimlanes:
 
 
 def _hover_data(chart: TimeChartData) -> dict[str, Any]:
-    """Return the tooltip data as one list per field, so that field names are not repeated for each sample."""
+    """Return the tooltip data as one list per field, so that field names are not repeated for each sample. For the same
+    reason, ``leader`` has indexes into ``leaders``, and ``marks`` has only the samples with any, by their index."""
     rows = chart.rows
     leaders = list(dict.fromkeys(row.leader for row in rows if row.leader is not None))
-    milliseconds = {
-        name: [None if us is None else round(us / 1000, 3) for row in rows for us in (getattr(row, field),)]
-        for name, field in (("p50", "p50_us"), ("p95", "p95_us"), ("p99", "p99_us"), ("max", "max_us"))
-    }
-    failed = [
-        ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in row.failed.items()) if row.failed else 0
-        for row in rows
-    ]
-    marks = {index: tuple(map(chart.name_of.in_quoted_text, row.marks)) for index, row in enumerate(rows) if row.marks}
+    marks = {}
+    for index, row in enumerate(rows):
+        if row.marks:
+            marks[index] = tuple(chart.name_of.in_quoted_text(mark) for mark in row.marks)
     return {
         "length": round(chart.length_s, 3),
         "t": [round(row.at - chart.origin, 3) for row in rows],
         "s": [round(row.seconds, 3) for row in rows],
         "clock": [clock_time(row.at) for row in rows],
         "ok": [row.ok for row in rows],
-        "failed": failed,
-        **milliseconds,
+        "failed": [_failures_text(row.failed) or 0 for row in rows],
+        "p50": [_rounded_ms(row.p50_us) for row in rows],
+        "p95": [_rounded_ms(row.p95_us) for row in rows],
+        "p99": [_rounded_ms(row.p99_us) for row in rows],
+        "max": [_rounded_ms(row.max_us) for row in rows],
         "leaders": [chart.name_of(leader) for leader in leaders],
         "leader": [None if row.leader is None else leaders.index(row.leader) for row in rows],
         "term": [row.term for row in rows],
         "marks": marks,
     }
+
+
+def _failures_text(failed: Mapping[Cause, int]) -> str:
+    return ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in failed.items())
+
+
+def _rounded_ms(us: int | None) -> float | None:
+    return None if us is None else round(us / 1000, 3)

@@ -54,35 +54,50 @@ _UNKNOWN_SIGNALS = {
 
 def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
     """Return the state and the voters that are up; ``with_cause``, also what makes the cluster degraded."""
+    state = health_word(health)
     if health.state is Health.UNAVAILABLE or health.why_unknown:
-        return f"{health_word(health)}: {health.findings[0].shown_text}"
-    works = [member.works for member in health.members if member.voter]
-    voters = f"{works.count(True)} of {len(works)} voters up"
-    if health.unidentified_non_voters:
-        up = health.certain_voters([member for member in health.members if member.works])
-        voters = f"{'at least ' if up < health.voter_count else ''}{up} of {health.voter_count} voters up"
-    elif health.size_in_doubt:
-        voters = f"{works.count(True)} up, cluster size unknown"
+        return f"{state}: {health.findings[0].shown_text}"
+    cause = _degradation_text(health) if with_cause else ""
+    if cause:
+        state += f" ({cause})"
+
+    parts = [_voters_up_text(health)]
     undecided = [member for member in health.members if member.voter and member.works is None]
     catching_up = sum(member.evidence.catching_up for member in undecided)
     if catching_up:
-        voters += f", {catching_up} catching up"
+        parts.append(f"{catching_up} catching up")
     if len(undecided) > catching_up:
-        voters += f", {len(undecided) - catching_up} not observed"
-    cause = f" ({text})" if with_cause and (text := _degradation_text(health)) else ""
-    return f"{health_word(health)}{cause}: {voters}, {failure_tolerance_text(health)}"
+        parts.append(f"{len(undecided) - catching_up} not observed")
+    parts.append(failure_tolerance_text(health))
+    return f"{state}: {', '.join(parts)}"
+
+
+def _voters_up_text(health: ClusterHealth) -> str:
+    working = [member for member in health.members if member.works]
+    if health.unidentified_non_voters:
+        # some members don't vote, and we don't know which
+        certainly_up = health.certain_voters(working)
+        text = f"{certainly_up} of {health.voter_count} voters up"
+        return f"at least {text}" if certainly_up < health.voter_count else text
+    voters_up = sum(1 for member in working if member.voter)
+    if health.size_in_doubt:
+        return f"{voters_up} up, cluster size unknown"
+    voters = sum(1 for member in health.members if member.voter)
+    return f"{voters_up} of {voters} voters up"
 
 
 def _degradation_text(health: ClusterHealth) -> str:
     """Return a text such as ``member down: n2, n3``, without what was not observed: the voters' count has that."""
-    subjects_by_kind: dict[str, list[str]] = {}
+    subjects_by_label: dict[str, list[str]] = {}
     for finding in health.findings:
         if finding.severity is Severity.DEGRADED and finding.kind is not Problem.NOT_OBSERVED:
-            subjects_by_kind.setdefault(finding.label, []).append(finding.subject)
-    return "; ".join(
-        ": ".join(filter(None, (kind, ", ".join(filter(None, subjects)))))
-        for kind, subjects in subjects_by_kind.items()
-    )
+            subjects = subjects_by_label.setdefault(finding.label, [])
+            if finding.subject:
+                subjects.append(finding.subject)
+    parts = []
+    for label, subjects in subjects_by_label.items():
+        parts.append(f"{label}: {', '.join(subjects)}" if subjects else label)
+    return "; ".join(parts)
 
 
 def health_word(health: ClusterHealth) -> str:
@@ -102,7 +117,8 @@ def failure_tolerance_text(health: ClusterHealth) -> str:
         return "failure tolerance unknown"
     count = health.tolerates_at_most
     is_upper_bound = count > health.tolerates or (count > 0 and health.progress_not_checked)
-    return f"tolerates {'at most ' if is_upper_bound else ''}{count} more failure{plural_s(count)}"
+    failures = f"{count} more failure{plural_s(count)}"
+    return f"tolerates at most {failures}" if is_upper_bound else f"tolerates {failures}"
 
 
 def database_size_text(member: MemberHealth) -> str:
@@ -119,13 +135,21 @@ def _failed_checks_or_ok_text(member: MemberHealth) -> str:
         return "no new connections"
     if member.evidence.leader_contact_error:
         return "out of reach"
-    if failed := [_FAILED_SIGNALS[sign] for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]:
+    failed = [_FAILED_SIGNALS[signal] for signal in HEALTH_SIGNALS if getattr(member.evidence, signal) is False]
+    if failed:
         return ", ".join(failed)
     if member.evidence.catching_up:
         return "catching up"
     return "ok" if member.works and "serves" not in member.evidence.unobservable else ""
 
 
+def _alarms_text(member: MemberHealth) -> str:
+    if member.alarms is None:
+        return ""
+    return ",".join(member.alarms) or "none"
+
+
+# For each heading, the function that gives a member's cell. An empty cell means that the value is unknown.
 _NON_NUMERIC_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
     "endpoint": lambda member: node_display_name(member.endpoint),
@@ -140,18 +164,22 @@ _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "db size / quota": database_size_text,
     "fsync p99": lambda member: precise_milliseconds(member.fsync_p99_ms),
     "latency": lambda member: precise_milliseconds(member.latency_ms),
-    "alarms": lambda member: "" if member.alarms is None else ",".join(member.alarms) or "none",
+    "alarms": _alarms_text,
 }
 
 
 def members_table(health: ClusterHealth, title: str = "") -> Table:
-    cells = {heading: [cell(member) for member in health.members] for heading, cell in _COLUMNS.items()}
-    shown = {heading: column for heading, column in cells.items() if any(column)}
+    """Tabulate the members, without the columns that are unknown for all of them."""
+    columns: dict[str, list[str]] = {}
+    for heading, cell_of in _COLUMNS.items():
+        cells = [cell_of(member) for member in health.members]
+        if any(cells):
+            columns[heading] = [cell or UNKNOWN_TEXT for cell in cells]
     return Table(
         title,
-        tuple(shown),
-        [[cell or UNKNOWN_TEXT for cell in row] for row in zip(*shown.values(), strict=True)],
-        texts=len(shown.keys() & _NON_NUMERIC_COLUMNS.keys()),
+        heading=tuple(columns),
+        rows=list(zip(*columns.values(), strict=True)),
+        texts=len(columns.keys() & _NON_NUMERIC_COLUMNS.keys()),
         tones=[_member_row_tone(member, health) for member in health.members],
         optional_columns=("version", "endpoint", "latency", "term", "fsync p99", "lag", "db size / quota"),
     )
@@ -184,16 +212,24 @@ def health_findings_table(health: ClusterHealth) -> Table:
     return Table.of_pairs("", *pairs)
 
 
+def _end_state_text(*, is_active: bool, has_cleared: bool) -> str:
+    if is_active:
+        return "active"
+    return "cleared" if has_cleared else "not seen to clear"
+
+
 def findings_history_table(record: HealthRecord) -> Table:
+    """Tabulate each finding that was seen while monitoring, with advice on those that were not seen to clear."""
     seen = record.seen
-    lasting = [sighting.finding for sighting in seen if not sighting.cleared]
-    causes = findings_by_cause(lasting, ended=[sighting.finding for sighting in seen if not sighting.active])
+    not_cleared = [sighting.finding for sighting in seen if not sighting.cleared]
+    not_active = [sighting.finding for sighting in seen if not sighting.active]
+    causes = findings_by_cause(not_cleared, ended=not_active)
     rows = [
         (
             clock_time(sighting.first_at, "%Y-%m-%d %H:%M:%S"),
             _severity_text(sighting.finding),
             sighting.text,
-            "active" if sighting.active else "cleared" if sighting.cleared else "not seen to clear",
+            _end_state_text(is_active=sighting.active, has_cleared=sighting.cleared),
             str(sighting.times),
             short_seconds(sighting.seconds),
         )

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count
@@ -24,42 +25,53 @@ _MAX_ERROR_TEXTS = 20
 
 
 def failed_requests_table(groups: Iterable[FailureGroup], names: NodeNames, time_text: Callable[[float], str]) -> Table:
-    rows = [
-        (
-            CAUSE_TEXT[group.cause],
-            names(group.node) if group.node else UNKNOWN_TEXT,
-            group.reply,
-            count(group.count),
-            *(UNKNOWN_TEXT if at is None else time_text(at) for at in (group.first_at, group.last_at)),
-        )
-        for group in groups
-    ]
+    def time_or_unknown(at: float | None) -> str:
+        return UNKNOWN_TEXT if at is None else time_text(at)
+
+    rows = []
+    for group in groups:
+        node = names(group.node) if group.node else UNKNOWN_TEXT
+        first = time_or_unknown(group.first_at)
+        last = time_or_unknown(group.last_at)
+        rows.append((CAUSE_TEXT[group.cause], node, group.reply, count(group.count), first, last))
     return Table("Failed requests", _HEADING, rows, texts=3, long_columns=("reply",))
 
 
 def result_failures_table(result: ScenarioResult, names: NodeNames, label: str = "") -> Table:
     """Tabulate the failures of all the result's repeats. ``label`` names the result on a page that has several."""
     outcomes = [run.outcome for run in runs_in(result)]
-    tally = FailureTally(
-        sum((Counter(outcome.failures_by_cause) for outcome in outcomes), Counter[Cause]()),
-        ReplyCollector(reply for outcome in outcomes for reply in outcome.server_replies).replies,
-        ReplyCollector(error for outcome in outcomes for error in outcome.client_errors).replies,
-    )
-    table = failed_requests_table(tally.groups, names, partial(time_in_run_text, result))
-    unrecorded = {group.cause for group in tally.groups if group.node is None}
-    notes = list(_error_text_notes(outcomes, unrecorded, names))
-    return replace(table, title=", ".join(filter(None, (table.title, label))), notes=notes)
+    groups = _tally_of(outcomes).groups
+    table = failed_requests_table(groups, names, partial(time_in_run_text, result))
+    title = f"{table.title}, {label}" if label else table.title
+    causes_without_replies = {group.cause for group in groups if group.node is None}
+    notes = _error_text_notes(outcomes, causes_without_replies, names)
+    return replace(table, title=title, notes=notes)
 
 
-def _error_text_notes(outcomes: Sequence[RunOutcome], causes: set[Cause], names: NodeNames) -> Iterator[str]:
-    """Yield the error texts of the causes whose replies were not recorded, as in the runs of earlier releases."""
-    texts = Counter[str]()
-    for outcome in outcomes if causes else ():
+def _tally_of(outcomes: Sequence[RunOutcome]) -> FailureTally:
+    failures_by_cause: Counter[Cause] = Counter()
+    for outcome in outcomes:
+        failures_by_cause += Counter(outcome.failures_by_cause)
+    server_replies = ReplyCollector(chain.from_iterable(outcome.server_replies for outcome in outcomes))
+    client_errors = ReplyCollector(chain.from_iterable(outcome.client_errors for outcome in outcomes))
+    return FailureTally(failures_by_cause, server_replies.replies, client_errors.replies)
+
+
+def _error_text_notes(outcomes: Sequence[RunOutcome], causes: set[Cause], names: NodeNames) -> list[str]:
+    """List the error texts of the causes whose replies were not recorded, as in the runs of earlier releases."""
+    if not causes:
+        return []
+    requests_by_text: Counter[str] = Counter()
+    for outcome in outcomes:
         for saved_text, requests in outcome.error_texts.items():
             text = shown_error_text(saved_text)
-            if outcome.error_causes.get(saved_text) in (*causes, None) and text not in CAUSE_TEXT.values():
-                texts[text] += requests
-    for text, requests in texts.most_common(_MAX_ERROR_TEXTS):
-        yield f"{requests:,} × {names.in_quoted_text(text)}"
-    if len(texts) > _MAX_ERROR_TEXTS:
-        yield f"{len(texts) - _MAX_ERROR_TEXTS:,} more: the run's _summary.json"
+            cause = outcome.error_causes.get(saved_text)
+            only_names_a_cause = text in CAUSE_TEXT.values()
+            if (cause is None or cause in causes) and not only_names_a_cause:
+                requests_by_text[text] += requests
+
+    most_common = requests_by_text.most_common(_MAX_ERROR_TEXTS)
+    notes = [f"{requests:,} × {names.in_quoted_text(text)}" for text, requests in most_common]
+    if len(requests_by_text) > _MAX_ERROR_TEXTS:
+        notes.append(f"{len(requests_by_text) - _MAX_ERROR_TEXTS:,} more: the run's _summary.json")
+    return notes

@@ -16,6 +16,7 @@ from confman_tui.results.formatting import one_line, wrap_for_terminal
 NameValueRow = tuple[str, object] | tuple[str, object, Tone]
 """A row of a two-column table: (name, value) or (name, value, colour tone)."""
 _MIN_NOTES = 4
+"""A table that is cut to fewer rows still keeps this many notes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,8 +47,9 @@ class Table:
     """Titles of the columns that add up to another. If one of them is dropped, all are."""
 
     def __post_init__(self) -> None:
+        # the class is frozen, so plain assignments would raise
         object.__setattr__(self, "title", one_line(self.title))
-        object.__setattr__(self, "rows", [tuple(one_line(cell, 1200) for cell in row) for row in self.rows])
+        object.__setattr__(self, "rows", [_cleaned(row) for row in self.rows])
         object.__setattr__(self, "notes", [one_line(note, 600) for note in self.notes if note])
 
     def __bool__(self) -> bool:
@@ -56,72 +58,105 @@ class Table:
     @classmethod
     def of_pairs(cls, title: str, *pairs: NameValueRow, notes: Sequence[str] = ()) -> Table:
         """Build a two-column table, omitting the pairs with a falsy value."""
-        known = [pair for pair in pairs if pair[1]]
-        tones: list[Tone] = [pair[2] if len(pair) == 3 else "plain" for pair in known]
-        return cls(title, (), [(pair[0], str(pair[1])) for pair in known], notes, 2, tones)
+        rows = []
+        tones: list[Tone] = []
+        for pair in pairs:
+            name, value = pair[:2]
+            if value:
+                rows.append((name, str(value)))
+                tones.append(pair[2] if len(pair) == 3 else "plain")
+        return cls(title, (), rows, notes, texts=2, tones=tones)
 
     def first(self, limit: int, rest_in: str = "") -> Table:
-        """Return a copy with at most ``limit`` rows, and notes beyond a few, which says how many it leaves out."""
-        cut = max(0, len(self.rows) - limit) + max(0, len(self.notes) - max(limit, _MIN_NOTES))
-        ranks = self.ranks or range(len(self.rows))
-        staying = set(sorted(range(len(self.rows)), key=ranks.__getitem__)[:limit])
-        stays = [index in staying for index in range(len(self.rows))]
-        kept = replace(
+        """Return the table cut to ``limit`` rows, and to as many notes. A cut table says how much it leaves out."""
+        max_notes = max(limit, _MIN_NOTES)
+        cut_count = max(0, len(self.rows) - limit) + max(0, len(self.notes) - max_notes)
+        if not cut_count:
+            return self
+        indexes = range(len(self.rows))
+        ranks = self.ranks or indexes
+        by_rank = sorted(indexes, key=lambda index: ranks[index])
+        kept_indexes = set(by_rank[:limit])
+        is_kept = [index in kept_indexes for index in indexes]
+        return replace(
             self,
-            rows=list(compress(self.rows, stays)),
-            tones=list(compress(self.tones, stays)),
-            ranks=list(compress(self.ranks, stays)),
-            notes=self.notes[: max(limit, _MIN_NOTES)],
+            rows=list(compress(self.rows, is_kept)),
+            tones=list(compress(self.tones, is_kept)),
+            ranks=list(compress(self.ranks, is_kept)),
+            notes=self.notes[:max_notes],
+            left_out=self.left_out + cut_count,
+            rest_in=rest_in,
         )
-        return replace(kept, left_out=self.left_out + cut, rest_in=rest_in) if cut else self
 
     def without_column(self, title: str) -> Table:
-        kept = [name != title for name in self.heading]
-        heading, *rows = (tuple(compress(row, kept)) for row in (self.heading, *self.rows))
+        is_kept = [name != title for name in self.heading]
+        heading = tuple(compress(self.heading, is_kept))
+        rows = [tuple(compress(row, is_kept)) for row in self.rows]
         return replace(self, heading=heading, rows=rows)
 
     @property
     def shown_notes(self) -> list[str]:
+        """The notes, after one that counts what was cut."""
         if not self.left_out:
             return list(self.notes)
-        return [": ".join(filter(None, (f"{self.left_out:,} more", self.rest_in))), *self.notes]
+        cut_note = f"{self.left_out:,} more"
+        if self.rest_in:
+            cut_note += f": {self.rest_in}"
+        return [cut_note, *self.notes]
 
     def lines(self, width: int = MAX_TABLE_WIDTH) -> list[str]:
         """Return exactly one line for the heading and for each row, with the columns that fit."""
         layout = self._layout(width, long=())
-        return [line for row in self._all_rows for line in layout.lines(row)]
+        lines = []
+        for row in self._heading_and_rows:
+            lines += layout.lines(row)
+        return lines
 
     def styled_lines(self, width: int = MAX_TABLE_WIDTH) -> list[StyledLine]:
         """Return the dimmed heading and each row in its tone. A name or a cell of ``long_columns`` for which dropping
         the optional columns makes no room has a line of its own."""
         if not self.rows:
             return []
-        layout = self._layout(width, long=list(dict.fromkeys([*self._indexes(self.long_columns), 0])))
-        heading: list[Style] = ["dim"] if self.heading else []
-        styles: Iterable[Style] = chain(heading, self.tones, repeat("plain"))
-        return [
-            [(line, style)] for row, style in zip(self._all_rows, styles, strict=False) for line in layout.lines(row)
-        ]
+        long = self._indexes(self.long_columns)
+        if 0 not in long:
+            long.append(0)  # the column of the rows' names
+        layout = self._layout(width, long)
+        heading_style: list[Style] = ["dim"] if self.heading else []
+        styles: Iterable[Style] = chain(heading_style, self.tones, repeat("plain"))
+        lines: list[StyledLine] = []
+        for row, style in zip(self._heading_and_rows, styles, strict=False):
+            for text in layout.lines(row):
+                lines.append([(text, style)])
+        return lines
 
     @property
-    def _all_rows(self) -> list[Sequence[str]]:
-        return [row for row in (self.heading, *self.rows) if row and self.rows]
+    def _heading_and_rows(self) -> list[Sequence[str]]:
+        """Empty if there are no rows, since a heading alone is not shown."""
+        if not self.rows:
+            return []
+        return [row for row in (self.heading, *self.rows) if row]
 
     def _indexes(self, titles: Sequence[str]) -> list[int]:
         return [self.heading.index(title) for title in dict.fromkeys(titles) if title in self.heading]
 
     def _layout(self, width: int, long: Sequence[int]) -> ColumnLayout:
         left_aligned = {*range(self.texts), *self._indexes(self.long_columns)}
-        # a name is of no use without its value
+        # a table of names and values drops no column: a name is of no use without its value
         room = width if self.heading else sys.maxsize
         optional = self._indexes(self.optional_columns)
-        return ColumnLayout(self._all_rows, room, left_aligned, optional, long, self._indexes(self.summand_columns))
+        summands = self._indexes(self.summand_columns)
+        return ColumnLayout(self._heading_and_rows, room, left_aligned, optional, long, summands)
 
     def text(self, width: int = MAX_TABLE_WIDTH, terminal: Terminal = PLAIN) -> str:
-        notes: list[StyledLine] = [
-            [(wrap_for_terminal(note, min(terminal.width, MAX_TABLE_WIDTH)), "dim")] for note in self.shown_notes
-        ]
-        return terminal.render([*self.styled_lines(width), *notes])
+        lines = self.styled_lines(width)
+        note_width = min(terminal.width, MAX_TABLE_WIDTH)
+        for note in self.shown_notes:
+            lines.append([(wrap_for_terminal(note, note_width), "dim")])
+        return terminal.render(lines)
+
+
+def _cleaned(row: Sequence[str]) -> tuple[str, ...]:
+    return tuple(one_line(cell, 1200) for cell in row)
 
 
 NO_TABLE = Table("", (), ())
