@@ -36,6 +36,7 @@ import psutil
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.log import RECORD, OperationLog
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.session.saving.run_result import build_result
 from confman_tui.session.stops import Stops
 from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.history_file import save_history
@@ -300,7 +301,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
             )  # fmt: skip
             used["checked"], used["lost"] = verification.checked, verification.lost
         save_history(Path(folder), RunHistory(log))
-        result = run.save(run.build_result(verification, ()))
+        result = run.save(build_result(run, verification, ()))
         json.dumps(json_document(cluster.summary(), "small", [result]))
         render_text(command_pages(CommandResult((result,))))
         await cluster.client.aclose()

@@ -36,7 +36,7 @@ from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_
 from confman_tui.results.reasons.statements import RejectedWritesUnread
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import label_of
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.result_saver import ResultSaver
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
 from confman_tui.storage.files.summary import with_verdict_of_command
@@ -270,12 +270,12 @@ def test_a_finding_of_the_command_decides_it(parent, found, result_of):
 @pytest.mark.parametrize(("parent", "position", "found"), SAVED_IN_A_RUN)
 async def test_a_finding_of_a_run_reaches_the_exit_code_and_the_saved_runs(parent, position, found, monkeypatch):
     code, plant = IN_A_RUN[found]
-    save, positions = ScenarioRun.save, count()
+    save, positions = ResultSaver.save, count()
 
-    def save_with_finding(run, result, *others, **options):
-        return save(run, plant(result) if next(positions) == position else result, *others, **options)
+    def save_with_finding(saver, result, *others, **options):
+        return save(saver, plant(result) if next(positions) == position else result, *others, **options)
 
-    monkeypatch.setattr(ScenarioRun, "save", save_with_finding)
+    monkeypatch.setattr(ResultSaver, "save", save_with_finding)
     exit_code, document = await run_and_compare_views(parent)
     if (parent, code) not in EXCUSED:
         assert (exit_code, bool(document["reasons"])) == (code, True)

@@ -1,58 +1,52 @@
-"""Finishes a run or drill after its load: verifies the writes, runs the checks and builds the result."""
+"""Finishes a run or drill after its load: verifies the writes, runs the checks and builds the result.
+
+The order of the steps matters. The nodes get time to recover from their faults before anything is read back, and the
+cluster's state is judged only after the read-back, so that what the polls see meanwhile counts too."""
 
 from __future__ import annotations
 
 import asyncio
 from dataclasses import replace
 
-from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
 from confman_tui.checks.diverged_nodes import nodes_found_right, nodes_found_to_differ
 from confman_tui.checks.end_state import (
-    absences_finding,
-    as_of_run_end,
-    end_state_finding,
     gray_failures,
-    member_problems,
 )
-from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
 from confman_tui.checks.node_errors import repeated_errors_finding
-from confman_tui.checks.observed import ProcessGaps, unobserved_finding
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
-from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
-from confman_tui.cluster.unobserved import Blindness, own_stalls_among
+from confman_tui.cluster.unobserved import own_stalls_among
 from confman_tui.core.tiers import PROBE_NAMESPACE
-from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.statement import Statement
+from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
-from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.frequent_elections import frequent_elections_finding
-from confman_tui.results.timeline.long_outages import long_outage_finding
-from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.failure_details import with_failure_details
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
+from confman_tui.session.running.monitoring_findings import findings_on_cluster, unexplained_member_problems
 from confman_tui.session.running.progress_check.monitor import ProgressMonitor
 from confman_tui.session.running.read_back.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.sources import RunReadBack
-from confman_tui.session.running.resumption import wait_for_writes_to_resume, with_end_of_last_outage
+from confman_tui.session.running.resumption import wait_for_writes_to_resume
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import read_counters_back, verify_run
 from confman_tui.session.saving.run_nodes import written_bytes_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.run_result import build_result
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.storage.files.history_file import save_history, truncation_finding
@@ -67,85 +61,144 @@ async def verify_and_build_result(
 ) -> ScenarioResult:
     """Close the run's history, read its writes back, run the checks, and return the result. ``open_ended`` means that
     the run has no duration. Such a run counts as stopped early only if the user stopped it."""
-    cluster, outcome = session.cluster, run.outcome
+    cluster = session.cluster
+    outcome = run.outcome
     assert outcome is not None
+
+    # Close the history.
     cluster.monitor.downtime.record_end_of_load(outcome.ended)
-    members = _member_problems(cluster, run, outcome.started, had_faults=bool(run.faults.cycles))
-    has_registers = await cluster.read_check.stop()
-    if run.streams.kinds_text:
-        session.report_phase(Phase.VERIFYING, run.streams.kinds_text)
-        with session.final_checks.bounded_step():
-            await run.streams.finish(session.stops.verification, session.settings.wait_s)
-    cluster.monitor.drain_writes()
-    log, started = cluster.monitor.stop_recording(), outcome.first_request_at(run.plan.warmup_s)
+    members = unexplained_member_problems(cluster, run, outcome.started, had_faults=bool(run.faults.cycles))
+    has_read_check = await cluster.read_check.stop()
+    log = await _stop_recording(session, run)
     _note_what_was_written(cluster.dataset, run.plan, outcome, log)
     await _wait_for_cluster(session, run, log, progress)
     history = _history_of(run, cluster, log, outcome)
-    log.extend(seeds := await seeds_to_read_back(session, run, history))
-    read_back = RunReadBack(session, outcome)
-    read_back.patience.end_recovery_of(() if run.progress is None else run.progress.nodes_out_of_time)
-    claim = ClaimCheck(session, run, started, read_back)
-    # if the checks were stopped, this returns at once and reports that the writes were not checked
-    verification = (
-        await verify_run(session, run, history, read_back, claim) if run.plan.write_share > 0 or seeds else None
-    )
-    if seeds and verification is not None and not verification.inconclusive:
-        cluster.dataset.note_seeds_checked(outcome.ended)
-    if verification is not None and verification.passed:
-        add_run = cluster.dataset.run_writes.add_run
-        await session.final_checks.compute(add_run, log, run.plan.namespaces, run.plan.payload_bytes)
-    await read_counters_back(session, run, log, read_back)
+
+    # Read the data back, which adds to the history, and check that.
+    verification, claim = await _read_back(session, run, history, log, outcome)
     findings = await session.final_checks.compute(run_checks, history)
-    if not session.stops.verification.is_set():
-        await UnlistedMembers().check(cluster)
-        await cluster.monitor.wait_for_conclusive_health(session.stops.verification.is_set)
-    members += _member_problems(cluster, run, outcome.started) + run.faults.left_down_before()
-    if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
-        members += gray_failures(run.timeline.watched.health)
-    await _wait_for_evidence_of_restart(session)
-    await wait_for_writes_to_resume(session, run, outcome.ended)
-    await _conclude_observation(session)
-    await run.record_downtime(session.stops.verification)
-    of_cluster = filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
-    findings += with_end_of_last_outage(map(as_of_run_end, of_cluster), run, outcome.ended)
-    findings += filter(None, [_observation_finding(cluster, run, history)])
-    history = replace(history, observer_gaps=own_stalls_among(run.timeline.unobserved(started, session.clock())))
-    findings += filter(None, [_long_outage_finding(run, outcome.ended, cluster.monitor.facts.usual_election_s)])
-    findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
-    findings += filter(None, [restarts_finding(run.timeline.watched.restarts)])
-    findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
-    reads = None
-    if has_registers:
-        promise = read_promise(cluster.system.facts, cluster.found.access.consistency, demo=cluster.is_imitation)
-        strict = session.settings.check_reads == "strict"
-        reads, finding = await session.final_checks.compute(check_reads, history, strict=strict, promise=promise)
-        findings.append(finding)
+
+    # Judge the cluster by what was monitored.
+    members += await _member_problems_after_checks(session, run, outcome)
+    await _wait_for_last_evidence(session, run, outcome)
+    findings += findings_on_cluster(run, history, members)
+    if run.plan.workload.locustfile:
+        findings.append(finding_on_locustfile(run, outcome))
+    own_stalls = own_stalls_among(run.timeline.unobserved(history.started, session.clock()))
+    history = replace(history, observer_gaps=own_stalls)
+    reads_verdict = None
+    if has_read_check:
+        reads_verdict, of_reads = await _check_reads(session, history)
+        findings.append(of_reads)
     findings += await _save_history(session, run, history)
-    findings += await _conclude_local_nodes(session, run, started)
-    findings += filter(None, [repeated_errors_finding(run.timeline.watched.health)])
-    cluster.incidents.update_election_events()
-    findings += filter(None, [frequent_elections_finding(run.timeline.elections, run.faults.periods())])
+    findings += await _conclude_local_nodes(session, run, history.started)
+    findings += _findings_from_logs(cluster, run)
+
+    # If somebody else has removed our keys, the cluster is not to blame for their loss.
     if await claim.excuses(findings):
         findings = without_accusations(findings, expired=have_keys_expired(run.findings))
-        reads = None
-    for finding in findings:
-        session.emit(CheckEnded(run.name, finding))
-    run.findings += findings
-    cluster.monitor.health.record_data_check(
-        cluster.monitor.view,
-        right=nodes_found_right(verification, cluster.monitor.view.readable),
-        differing=nodes_found_to_differ(verification, run.findings),
-    )
-    result = run.build_result(
+        reads_verdict = None
+    _report_findings(session, run, findings, verification)
+
+    result = build_result(
+        run,
         verification,
         cluster.dataset.registry_files,
-        reads_verdict=reads,
+        reads_verdict=reads_verdict,
         written_bytes=written_bytes_of(run.plan, outcome, log, verification),
         planned_stop=open_ended and not session.stops.activity.is_set(),
         # quitting the dashboard stops a run as its key does
         interrupted=session.was_ended_by_user and not session.interactive,
     )
     return await with_failure_details(session, run, result)
+
+
+async def _stop_recording(session: Session, run: ScenarioRun) -> OperationLog:
+    """Wait for the last watch events and lease renewals, and return the log of all the run's operations."""
+    if run.streams.kinds_text:
+        session.report_phase(Phase.VERIFYING, run.streams.kinds_text)
+        with session.final_checks.bounded_step():
+            await run.streams.finish(session.stops.verification, session.settings.wait_s)
+    session.cluster.monitor.drain_writes()
+    return session.cluster.monitor.stop_recording()
+
+
+async def _read_back(
+    session: Session, run: ScenarioRun, history: RunHistory, log: OperationLog, outcome: RunOutcome
+) -> tuple[Verification | None, ClaimCheck]:
+    """Read the written keys, any seeded keys that are due, and the counters from the nodes.
+
+    Returns the verification (None if no key had to be read), and the check of whether the keys were still ours."""
+    dataset = session.cluster.dataset
+    seeds = await seeds_to_read_back(session, run, history)
+    log.extend(seeds)
+    read_back = RunReadBack(session, outcome)
+    read_back.patience.end_recovery_of(() if run.progress is None else run.progress.nodes_out_of_time)
+    claim = ClaimCheck(session, run, history.started, read_back)
+
+    verification = None
+    if run.plan.write_share > 0 or seeds:
+        # if the checks were stopped, this returns at once and reports that the writes were not checked
+        verification = await verify_run(session, run, history, read_back, claim)
+    if verification is not None:
+        if seeds and not verification.inconclusive:
+            dataset.note_seeds_checked(outcome.ended)
+        if verification.passed:
+            add_run = dataset.run_writes.add_run
+            await session.final_checks.compute(add_run, log, run.plan.namespaces, run.plan.payload_bytes)
+
+    await read_counters_back(session, run, log, read_back)
+    return verification, claim
+
+
+async def _member_problems_after_checks(session: Session, run: ScenarioRun, outcome: RunOutcome) -> list[Statement]:
+    cluster = session.cluster
+    if not session.stops.verification.is_set():
+        await UnlistedMembers().check(cluster)
+        await cluster.monitor.wait_for_conclusive_health(session.stops.verification.is_set)
+    problems = unexplained_member_problems(cluster, run, outcome.started) + run.faults.left_down_before()
+    had_faults = run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()
+    if not had_faults:
+        problems += gray_failures(run.timeline.watched.health)
+    return problems
+
+
+async def _wait_for_last_evidence(session: Session, run: ScenarioRun, outcome: RunOutcome) -> None:
+    """Wait for the end of a restart, an outage or a gap in the polls that is still open, and record the downtime."""
+    await _wait_for_evidence_of_restart(session)
+    await wait_for_writes_to_resume(session, run, outcome.ended)
+    await _conclude_observation(session)
+    await run.record_downtime(session.stops.verification)
+
+
+async def _check_reads(session: Session, history: RunHistory) -> tuple[ReadsVerdict, Finding]:
+    cluster = session.cluster
+    promise = read_promise(cluster.system.facts, cluster.found.access.consistency, demo=cluster.is_imitation)
+    is_strict = session.settings.check_reads == "strict"
+    return await session.final_checks.compute(check_reads, history, strict=is_strict, promise=promise)
+
+
+def _findings_from_logs(cluster: ClusterConnection, run: ScenarioRun) -> list[Finding]:
+    """Return the findings that need the last lines of the nodes' logs."""
+    of_errors = repeated_errors_finding(run.timeline.watched.health)
+    cluster.incidents.update_election_events()
+    of_elections = frequent_elections_finding(run.timeline.elections, run.faults.periods())
+    return list(filter(None, [of_errors, of_elections]))
+
+
+def _report_findings(
+    session: Session, run: ScenarioRun, findings: list[Finding], verification: Verification | None
+) -> None:
+    """Give the findings to the front end and the run, and tell the health monitor whose data is right."""
+    for finding in findings:
+        session.emit(CheckEnded(run.name, finding))
+    run.findings += findings
+    monitor = session.cluster.monitor
+    monitor.health.record_data_check(
+        monitor.view,
+        right=nodes_found_right(verification, monitor.view.readable),
+        differing=nodes_found_to_differ(verification, run.findings),
+    )
 
 
 async def _wait_for_cluster(
@@ -228,81 +281,3 @@ def _note_what_was_written(dataset: Dataset, plan: RunPlan, outcome: RunOutcome,
     if plan.workload.locustfile and outcome.writes_ok + outcome.writes_failed:
         dataset.maybe_overwritten = True
     dataset.permanent_space.add_run(plan, log.read_back_write_count() - log.read_back_write_count(PROBE_NAMESPACE))
-
-
-def _member_problems(
-    cluster: ClusterConnection, run: ScenarioRun, load_started_at: float, *, had_faults: bool = False
-) -> list[Statement]:
-    """Return a statement for each current problem of a member, except problems from injected faults."""
-    view, unrecovered = cluster.monitor.view, cluster.incidents.fault_tracker.log.unrecovered()
-    faulted = {
-        node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.no_effect_reason for node in cycle.fault.nodes
-    }
-    health = cluster.monitor.health.tracker.assess(view)
-    return list(member_problems(health, view, load_started_at, faulted, disturbed=had_faults or bool(unrecovered)))
-
-
-def _cluster_findings(
-    run: ScenarioRun, started: float, ended: float, now: float, members: list[Statement]
-) -> list[Finding | None]:
-    """Return the findings that come from monitoring the cluster rather than from the operations."""
-    run.timeline.extend_to(now)
-    end_state = _end_state_finding(run, ended, members)
-    absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
-    relapses, others = run.faults.relapses_among(absences)
-    of_faults = run.faults.finding(run.timeline.elections, relapses)
-    if run.has_made_no_progress:  # that finding says why the schedule, the nodes and the writes did not go on
-        return [alarms_finding(run.timeline.watched.health)]
-    return [
-        of_faults,
-        late_recoveries_finding(run.faults.cycles, ended),
-        alarms_finding(run.timeline.watched.health),
-        end_state,
-        absences_finding(others, end_state),
-    ]
-
-
-def _observation_finding(cluster: ClusterConnection, run: ScenarioRun, history: RunHistory) -> Finding | None:
-    period = (history.started, history.ended)
-    of_streams = ProcessGaps(f"the {run.streams.kinds_text}", history.stream_gaps)
-    of_processes = [cluster.node_reader.gaps_between(*period), of_streams]
-    intervals = run.standstills.added_to(run.unobserved_between(*period), *period)
-    return unobserved_finding(intervals, history.ended - history.started, of_processes)
-
-
-def _long_outage_finding(run: ScenarioRun, ended: float, usual_election_s: float) -> Finding | None:
-    """Check the downtime that ended during the load, except where a capacity search has overloaded the leader."""
-    if run.has_made_no_progress:
-        return None
-    outages = [outage for outage in run.outages if not (outage.outlasts(ended) or _is_overload(run, outage))]
-    return long_outage_finding(run.timeline, outages, run.faults.periods(), usual_election_s)
-
-
-def _is_overload(run: ScenarioRun, outage: Outage) -> bool:
-    # A capacity search overloads the cluster on purpose.
-    return run.is_trial and (outage.reason is None or outage.reason.had_leader)
-
-
-def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement]) -> Finding | None:
-    down = run.faults.unexplained_down_nodes()
-    unresponsive = run.faults.unresponsive_nodes
-    returning_errors = run.faults.nodes_returning_errors
-    last = next((outage for outage in run.outages if outage.outlasts(ended)), None)
-    if last is None:
-        return end_state_finding(down, 0.0, members, unresponsive=unresponsive, returning_errors=returning_errors)
-    unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]
-    seconds = ended - last.start - max(last.unobserved_s, sum(one.seconds - one.asleep_s for one in unpolled))
-    faulted = any(
-        since < ended and not last.began_before(since) and last.start < until + AFTERMATH_S
-        for since, until in run.faults.periods()
-    )
-    return end_state_finding(
-        down,
-        seconds,
-        members,
-        reason=last.reason,
-        parts=fitted(last.parts, ended - last.start),
-        is_ours=faulted or _is_overload(run, last),
-        unresponsive=unresponsive,
-        returning_errors=returning_errors,
-    )

@@ -33,7 +33,8 @@ from confman_tui.session.running.read_back.canaries import write_canaries
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys
 from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
-from confman_tui.session.saving.run_recorder import ScenarioRun, name_of_run
+from confman_tui.session.saving.run_identity import name_of_run
+from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.schedule import Schedule, ends_the_run
 from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target
@@ -63,7 +64,7 @@ async def run_scenario(
     previous: PreviousSuite | PreviousRun | None = baseline
     if previous is None and step is None and not session.is_sample:
         previous = await asyncio.to_thread(PreviousRun, effective_settings(session), name_of_run(plan))
-    done: ScenarioResult | None = None  # all repeats so far
+    repeats_so_far: ScenarioResult | None = None
     for number in range(1, _repeat_count(session, step) + 1):
         run = await _prepare_run(session, scenario, step, number, fresh=fresh)
         if run is None:
@@ -72,13 +73,16 @@ async def run_scenario(
             async with checking_progress(session, run) as progress:
                 await _send_load(session, run)
                 latest = await _finish_run(session, run, progress)
-        earlier = [] if done is None else runs_in(session.tree.with_amendments(done))
-        done = run.save(latest, earlier) if previous is None else run.save(latest, earlier, previous.with_comparison)
-        session.tree.add_part(done)
-        session.emit(ScenarioEnded(done, trial=done.is_trial))
-        if done.aborted:
+        earlier = [] if repeats_so_far is None else runs_in(session.tree.with_amendments(repeats_so_far))
+        if previous is None:
+            repeats_so_far = run.save(latest, earlier)
+        else:
+            repeats_so_far = run.save(latest, earlier, previous.with_comparison)
+        session.tree.add_part(repeats_so_far)
+        session.emit(ScenarioEnded(repeats_so_far, trial=repeats_so_far.is_trial))
+        if repeats_so_far.aborted:
             break
-    return done
+    return repeats_so_far
 
 
 def _repeat_count(session: Session, step: SeriesStep | None) -> int:
@@ -90,25 +94,12 @@ async def _prepare_run(
 ) -> ScenarioRun | None:
     """Wait for a leader and prepare the data and workers for one repeat; return None if the user stopped the run."""
     cluster = session.cluster
-    settings = session.settings
     leader = await cluster.wait_for_leader()
     if session.stopping():
         return None
     if session.is_restart_unchecked:
         await seed_if_needed(session)
-    if step is None or step.kind not in (SeriesKind.PAYLOAD, SeriesKind.ENTRIES):  # these seed their own data
-        await reseed_if_payload_changed(session, scenario.workload)
-    if cluster.dataset.maybe_overwritten and scenario.write_share < 1 and not scenario.workload.locustfile:
-        session.report_phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
-        await cluster.dataset.reseed(cluster.dataset.seeded_value_bytes)
-    if step is not None:
-        if step.prepare is not None:
-            await step.prepare()
-    elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
-        # otherwise each writing run would find more entries than the one before
-        await reset_to_seeded(session)
-    elif fresh:
-        await return_to_seeded_keys(session)
+    await _prepare_data(session, scenario, step, fresh=fresh)
     if leader is None or session.stopping():
         return None
     if cluster.monitor.fast_polling:
@@ -124,6 +115,30 @@ async def _prepare_run(
         session.notice(schedule_text(session.settings, run.faults.schedule))
     announce_run(session, run, number=repeat, runs=_repeat_count(session, step), step=step)
     return run
+
+
+async def _prepare_data(session: Session, scenario: Scenario, step: SeriesStep | None, *, fresh: bool) -> None:
+    """Bring the cluster's keys and values into the state from which this run must start."""
+    dataset = session.cluster.dataset
+    settings = session.settings
+    step_seeds_own_data = step is not None and step.kind in (SeriesKind.PAYLOAD, SeriesKind.ENTRIES)
+    if not step_seeds_own_data:
+        await reseed_if_payload_changed(session, scenario.workload)
+
+    # Built-in reads check the seeded values, which an earlier locustfile may have overwritten.
+    has_built_in_reads = scenario.write_share < 1 and not scenario.workload.locustfile
+    if dataset.maybe_overwritten and has_built_in_reads:
+        session.report_phase(Phase.SEEDING, "again, after a locustfile")
+        await dataset.reseed(dataset.seeded_value_bytes)
+
+    if step is not None:
+        if step.prepare is not None:
+            await step.prepare()
+    elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
+        # otherwise each writing run would find more entries than the one before
+        await reset_to_seeded(session)
+    elif fresh:
+        await return_to_seeded_keys(session)
 
 
 def schedule_of(session: Session, plan: RunPlan, step: SeriesStep | None = None) -> Schedule:
@@ -170,7 +185,6 @@ async def new_run(
         session.settings.probe_s,
     )
     objective = () if step is None else step.objective
-    sample_stem = f"ab-{plan.scenario}" if session.is_sample and plan.scenario != DRILL_NAME else ""
     return ScenarioRun(
         plan,
         effective_settings(session),
@@ -180,12 +194,21 @@ async def new_run(
         session.emit,
         session.clock,
         report_finding=session.report_finding,
-        stem=step.stem if step is not None else sample_stem,
+        stem=_file_stem(session, plan, step),
         thresholds=objective or thresholds,
         schedule=schedule,
         free_quota=space,
         search=None if step is None else step.search,
     )
+
+
+def _file_stem(session: Session, plan: RunPlan, step: SeriesStep | None) -> str:
+    """Return the base name of the files of a run that is part of a series or an experiment; empty for any other."""
+    if step is not None:
+        return step.stem
+    if session.is_sample and plan.scenario != DRILL_NAME:
+        return f"ab-{plan.scenario}"
+    return ""
 
 
 async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
