@@ -1,5 +1,8 @@
 """Puts faults, elections and logged lines between an example's operations, in an order that is possible.
 
+An `Example` is the history of one key that shows a violation, as a list of steps. It comes here with only the
+operations on that key. A "silence" is a period in which a node was killed or paused, and so could do nothing.
+
 Each time is that of an observation, which comes after its event: a response is read, a poll shows a leader, a log is
 read. Sorted as they are, a node may seem to acknowledge a write after its death, or before its election. So:
 
@@ -34,6 +37,7 @@ _MAX_EVENTS = 12
 _MAX_LINE_CHARS = 240
 _SIMULTANEOUS_S = 0.25
 _INSTANT_S = 1e-5
+"""Added to or subtracted from a time, to sort a step just after or before another."""
 _SILENCING = (FaultKind.KILL, FaultKind.PAUSE)
 _RESPONSES = (StepOutcome.ACKNOWLEDGED, StepOutcome.CONFLICT)
 """The outcomes that only a running node can cause."""
@@ -51,32 +55,42 @@ class Surroundings(msgspec.Struct, frozen=True):
         return finding.with_examples(map(self.around, finding.examples))
 
     def around(self, example: Example) -> Example:
-        """Complete an example that has only its operations."""
+        """Return the example with the faults, elections and logged lines of its time between its operations."""
         periods = list(fault_periods(self.faults))
         silences = [period for period in periods if period.kind in _SILENCING]
-        operations = [_before_silence(step, silences) for step in example.steps]
         since, until = _time_range(example, periods)
-        events = [*self._fault_steps(operations, silences), *self._election_steps(operations)]
+
+        operations = [_before_silence(step, silences) for step in example.steps]
+        events = list(self._fault_steps(operations, silences))
+        events += self._election_steps(operations)
         lines = telling_lines(self.log_lines, since, until, example.wrong_nodes)
-        steps = [*operations, *(log_step(line, self.faults) for line in lines)]
-        steps += (event for event in events if since <= event.at <= until)
-        steps = _with_faults_joined(sorted(steps, key=lambda step: step.at))
-        shown = _with_few_events(steps)
-        after_seeding = [event for event in events if steps[0].at < event.at < since] if steps else []
-        omitted = len(steps) - len(shown) + len(_with_faults_joined(after_seeding))
+
+        steps = list(operations)
+        steps += [log_step(line, self.faults) for line in lines]
+        steps += [event for event in events if since <= event.at <= until]
+        steps.sort(key=lambda step: step.at)
+        steps = _with_faults_joined(steps)
+
+        shown = _without_distant_events(steps)
+        omitted = len(steps) - len(shown)
+        if steps:
+            # The first step may be the key's seeding, long before `since`. Events in between are only counted.
+            after_seeding = [event for event in events if steps[0].at < event.at < since]
+            omitted += len(_with_faults_joined(after_seeding))
         return replace(example, steps=tuple(shown), omitted_events=omitted, node_names=dict(self.node_names))
 
     def _fault_steps(self, operations: Sequence[ExampleStep], silences: Sequence[FaultPeriod]) -> Iterator[ExampleStep]:
+        """Yield a step for each fault. A kill or pause is placed after the last response that its node still gave."""
         silent_until = {(period.node, period.start): period.end for period in silences}
         for fault in self.faults:
             until = silent_until.get((fault.node, fault.at), fault.at)
-            served = [
+            after_responses = [
                 step.at + _INSTANT_S
                 for step in operations
                 if step.outcome in _RESPONSES and fault.node in step.nodes and fault.at <= step.at < until
             ]
             yield ExampleStep(
-                max(served, default=fault.at),
+                max(after_responses, default=fault.at),
                 StepKind.FAULT,
                 (fault.node,),
                 fault=fault.kind.value,
@@ -86,6 +100,7 @@ class Surroundings(msgspec.Struct, frozen=True):
             )
 
     def _election_steps(self, operations: Sequence[ExampleStep]) -> Iterator[ExampleStep]:
+        """Yield a step for each new leader: when a poll first showed it, or before the first write that needed it."""
         for election in self.elections:
             seen_after_s = [seconds for seconds in (election.claim_s, election.serving_s) if seconds is not None]
             if election.new_leader is None or election.stalled or not seen_after_s:
@@ -97,6 +112,7 @@ class Surroundings(msgspec.Struct, frozen=True):
 
 
 def _has_deposed(fault: Fault, election: Election) -> bool:
+    """Return whether this fault hit the leader and caused the election."""
     cause = election.fault
     if cause is None or not fault.node == cause.node == election.old_leader:
         return False
@@ -114,6 +130,7 @@ def _has_needed(step: ExampleStep, election: Election, seen_at: float) -> bool:
 
 
 def _before_silence(step: ExampleStep, silences: Sequence[FaultPeriod]) -> ExampleStep:
+    """Move an operation to the time when it was sent, if its node fell silent before we read the response."""
     if step.outcome not in _RESPONSES or step.sent_at is None:
         return step
     if any(period.node in step.nodes and period.has_silenced(step.sent_at, step.at) for period in silences):
@@ -122,36 +139,58 @@ def _before_silence(step: ExampleStep, silences: Sequence[FaultPeriod]) -> Examp
 
 
 def _time_range(example: Example, periods: Sequence[FaultPeriod]) -> tuple[float, float]:
-    """Return the time from the run's first shown operation to the violation. It begins earlier to have the faults in
-    effect then or, if it has no fault at all, the run's last one before it."""
-    steps = [step for step in example.steps if step.is_decisive or step.kind is not StepKind.SEED]
-    since = min((step.sent_at or step.at for step in steps), default=example.origin)
-    until = inf if example.responses else max((step.at for step in example.steps), default=inf)
+    """Return the start and the end of the time whose events are shown.
+
+    That is the time from the example's first operation (a seeding counts only if it is decisive) to the violation.
+    The start is moved back to include the faults that were in effect during that time. If there were none, it is
+    moved back to include the run's last fault before it, with the faults that overlapped that one.
+    """
+    operations = [step for step in example.steps if step.is_decisive or step.kind is not StepKind.SEED]
+    since = min((step.sent_at or step.at for step in operations), default=example.origin)
+    until = max((step.at for step in example.steps), default=inf)
+    if example.responses:  # the violation is in the final read-back, which follows all steps
+        until = inf
+
     begun = [period for period in periods if period.start <= until]
     relevant = [period for period in begun if period.end >= since]
-    if not relevant and begun and begun[-1].end >= example.origin:
-        relevant = [period for period in begun if period.end >= begun[-1].start]
-    return min([since, *(period.start for period in relevant)]), until
+    if begun and not relevant:
+        last_fault = begun[-1]
+        if last_fault.end >= example.origin:
+            relevant = [period for period in begun if period.end >= last_fault.start]
+    for period in relevant:
+        since = min(since, period.start)
+    return since, until
 
 
 def telling_lines(
     lines: Sequence[NodeLogLine], since: float, until: float = inf, suspects: Collection[str] = ()
 ) -> list[NodeLogLine]:
-    """Return the first error and the first marked line of that time, so that neither hides the other. Sound nodes
-    complain of each fault, so the first of the ``suspects`` are added, and failing that their last earlier error."""
-    messages = [line for line in lines if line.at - line.uncertainty_s <= until and (line.marked or not line.continues)]
+    """Choose the few logged lines that are shown for the time from ``since`` to ``until``.
+
+    These are the first error and the first marked line, so that neither hides the other. Sound nodes log errors about
+    each fault too, so the first error and the first marked line of the ``suspects`` (nodes) are added. If no error
+    was logged in that time, the suspects' last earlier one is taken.
+    """
+    not_too_late = [line for line in lines if line.at - line.uncertainty_s <= until]
+    messages = [line for line in not_too_late if line.marked or not line.continues]
     errors = [line for line in messages if line.level >= LogLevel.ERROR]
+    marked = [line for line in messages if line.marked]
+
     chosen = []
-    for group in (errors, [line for line in messages if line.marked]):
+    for group in (errors, marked):
         in_time = [line for line in group if line.at >= since]
+        of_suspects = [line for line in in_time if line.node in suspects]
         chosen += in_time[:1]
-        chosen += [line for line in in_time if line.node in suspects][:1]
+        chosen += of_suspects[:1]
     if not any(line.level >= LogLevel.ERROR for line in chosen):
-        chosen += [line for line in errors if line.node in suspects][-1:]
-    return sorted(dict.fromkeys(chosen), key=lambda line: line.at)
+        errors_of_suspects = [line for line in errors if line.node in suspects]
+        chosen += errors_of_suspects[-1:]
+    without_repeats = dict.fromkeys(chosen)
+    return sorted(without_repeats, key=lambda line: line.at)
 
 
 def log_step(line: NodeLogLine, faults: Sequence[Fault]) -> ExampleStep:
+    """Return the step for a logged line. A line that was read during its node's silence is placed before that."""
     at = line.at
     for period in fault_periods(faults):
         if period.kind in _SILENCING and period.node == line.node and period.start <= at < period.end:
@@ -178,9 +217,10 @@ def _is_same_fault(first: ExampleStep, second: ExampleStep) -> bool:
     return first.kind is StepKind.FAULT and is_alike and second.at - first.at <= _SIMULTANEOUS_S
 
 
-def _with_few_events(steps: Sequence[ExampleStep]) -> list[ExampleStep]:
-    """Keep the faults and elections that are closest to the decisive operation."""
+def _without_distant_events(steps: Sequence[ExampleStep]) -> list[ExampleStep]:
+    """Keep only the `_MAX_EVENTS` faults and elections that are closest to the decisive operation."""
     decisive_at = next((step.at for step in steps if step.is_decisive), 0.0)
     events = [step for step in steps if step.kind in (StepKind.FAULT, StepKind.ELECTION)]
-    distant = set(sorted(events, key=lambda step: abs(step.at - decisive_at))[_MAX_EVENTS:])
+    closest_first = sorted(events, key=lambda step: abs(step.at - decisive_at))
+    distant = set(closest_first[_MAX_EVENTS:])
     return [step for step in steps if step not in distant]

@@ -1,5 +1,13 @@
-"""Evidence for a linearizability violation: what went wrong with the operation that no valid order explains, the
-operations around it, and the write of each value among them."""
+"""Explains a linearizability violation, and selects the operations that show it.
+
+The search for a valid order of a register's operations names the "culprit": the first read or compare-and-swap (CAS)
+that no order explains. Here we find out what is wrong with the value that the culprit saw (an `Anomaly`), and look
+for a "witness": one operation that contradicts the value. The "sources" of a value are the writes that may have
+stored it. A CAS counts as a write of its new value, and it "sees" the value that it expects.
+
+Example: write 1 ends, then write 2 begins and ends, then a read returns 1. The read is the culprit, write 1 is the
+source, the anomaly is ``OVERWRITTEN``, and write 2 is the witness.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +55,8 @@ class ViolationCause(NamedTuple):
 
 def anomaly_text(anomaly: Anomaly, *, is_cas: bool = False) -> str:
     """Return a clause such as "a read returned a value that had been overwritten"."""
-    return f"{'a compare-and-swap matched' if is_cas else 'a read returned'} {_ANOMALY_TEXTS[anomaly]}"
+    action = "a compare-and-swap matched" if is_cas else "a read returned"
+    return f"{action} {_ANOMALY_TEXTS[anomaly]}"
 
 
 def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> ViolationCause:
@@ -55,12 +64,15 @@ def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> Vi
     others = _others_on_same_key(culprit, operations)
     seen = _seen_value(culprit)
     writes = _writes_of(seen, others)
-    sources = [write for write in writes if _may_have_applied(write) and write.start <= culprit.end]
-    if sources or seen == NO_VALUE:
+    begun_in_time = [write for write in writes if write.start <= culprit.end]
+    sources = [write for write in begun_in_time if _may_have_applied(write)]
+    if sources or seen == NO_VALUE:  # a register begins empty, so NO_VALUE needs no source
         return _explain_replaced_value(culprit, sources, others)
-    if failed := [write for write in writes if write.start <= culprit.end]:
-        return ViolationCause(Anomaly.WRITE_FAILED, failed[-1])
-    return ViolationCause(Anomaly.NOT_YET_WRITTEN, writes[0]) if writes else ViolationCause(Anomaly.NEVER_WRITTEN)
+    if begun_in_time:
+        return ViolationCause(Anomaly.WRITE_FAILED, begun_in_time[-1])
+    if writes:
+        return ViolationCause(Anomaly.NOT_YET_WRITTEN, writes[0])
+    return ViolationCause(Anomaly.NEVER_WRITTEN)
 
 
 def _explain_replaced_value(
@@ -73,21 +85,40 @@ def _explain_replaced_value(
     for write in reversed(earlier):
         if write.kind is not Kind.REGISTER_READ and write.start > written_by:
             return ViolationCause(Anomaly.OVERWRITTEN, write)
-    first_sent = {write.value: write.start for write in reversed(others) if write.kind is not Kind.REGISTER_READ}
-    first_sent[NO_VALUE] = -inf
+
+    first_sent = _first_sent_by_value(others)
     for read in reversed(earlier):
-        if read.kind is Kind.REGISTER_READ and max(read.start, first_sent.get(read.value, -inf)) > written_by:
+        if read.kind is not Kind.REGISTER_READ:
+            continue
+        # A read takes effect after it was sent, and after the value that it returns was sent.
+        read_no_earlier_than = max(read.start, first_sent.get(read.value, -inf))
+        if read_no_earlier_than > written_by:
             return ViolationCause(Anomaly.OLDER_THAN_READ_BEFORE, read)
     return ViolationCause(Anomaly.NO_ORDER)
 
 
+def _first_sent_by_value(operations: Sequence[Operation]) -> dict[int, float]:
+    """Return when the first write of each value was sent. ``operations`` are sorted by their start."""
+    first_sent = {NO_VALUE: -inf}
+    for operation in operations:
+        if operation.kind is not Kind.REGISTER_READ:
+            first_sent.setdefault(operation.value, operation.start)
+    return first_sent
+
+
 def _applied_by(sources: Sequence[Operation], others: Sequence[Operation]) -> float:
     """Return the time by which all these writes of one value had certainly taken effect."""
-    latest = max((write.end if write.ok else inf for write in sources), default=-inf)
-    if len(sources) != 1 or sources[0].value == NO_VALUE:
-        return latest
-    # whoever saw the value saw this write
-    return min([latest, *(other.end for other in others if other.ok and _has_seen(other, sources[0].value))])
+    applied_by = -inf
+    for write in sources:
+        # An indeterminate write may take effect at any later time.
+        applied_by = max(applied_by, write.end if write.ok else inf)
+
+    if len(sources) == 1 and sources[0].value != NO_VALUE:
+        # The value has no other source, so whoever saw it saw this write.
+        for other in others:
+            if other.ok and _has_seen(other, sources[0].value):
+                applied_by = min(applied_by, other.end)
+    return applied_by
 
 
 def violation_evidence(
@@ -103,16 +134,23 @@ def violation_evidence(
     anomaly, witness = explain_violation(culprit, operations)
     shown = _related_operations(culprit, witness, _others_on_same_key(culprit, operations))
     bars = [Bar(op.node, op.start, op.end, _label(op, value_text), op == culprit) for op in shown]
-    what = anomaly_text(anomaly, is_cas=culprit.kind is Kind.CAS)
-    where = f" of key {culprit.key}" if culprit.key else ""
-    example = _label(culprit, value_text) + where
+    bars.sort(key=lambda bar: (bar.start, bar.lane))
+
+    if names_anomaly:
+        heading = anomaly_text(anomaly, is_cas=culprit.kind is Kind.CAS).capitalize()
+    else:
+        heading = "The first violation"
+    example = _label(culprit, value_text)
+    if culprit.key:
+        example += f" of key {culprit.key}"
     if witness is not None:
         order = "ended before" if anomaly is Anomaly.NOT_YET_WRITTEN else "came after"
         example += f" {order} {_label(witness, value_text)}"
-    notes = [f"{what.capitalize() if names_anomaly else 'The first violation'}: {example}."]
+
+    notes = [f"{heading}: {example}."]
     if any(_has_seen(operation, NO_VALUE) for operation in shown):
         notes.append(f"The register begins as {value_text(NO_VALUE)}.")
-    return Evidence(tuple(notes), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))
+    return Evidence(tuple(notes), tuple(bars))
 
 
 def proving_operations(culprit: Operation, operations: Sequence[Operation]) -> set[Operation]:
@@ -129,13 +167,16 @@ def _related_operations(culprit: Operation, witness: Operation | None, others: S
     if witness is not None:
         shown.add(witness)
     for operation in tuple(shown):
-        if operation.kind is not Kind.REGISTER_WRITE and (write := _source_of(operation, others)) is not None:
-            shown.add(write)
+        if operation.kind is Kind.REGISTER_WRITE:
+            continue
+        source = _source_of(operation, others)
+        if source is not None:
+            shown.add(source)
     return shown
 
 
 def _neighbours(culprit: Operation, others: Sequence[Operation]) -> list[Operation]:
-    """Return the last operations and writes before ``culprit``, and the writes that were open while it was."""
+    """Return the last two operations and the last two writes before ``culprit``, and the writes that overlap it."""
     begun = sorted((other for other in others if other.start <= culprit.end), key=lambda other: other.end)
     before = [other for other in begun if other.ok and other.end < culprit.start]
     writes = [other for other in begun if other.kind is not Kind.REGISTER_READ and _may_have_applied(other)]
@@ -175,11 +216,14 @@ def _has_seen(operation: Operation, value: int) -> bool:
 
 
 def _label(operation: Operation, value_text: Callable[[int], str]) -> str:
+    """Return a text such as ``read 3`` or ``cas 3→4 (failed)``."""
     expected = f"{value_text(operation.revision)}→" if operation.kind is Kind.CAS else ""
     label = f"{JEPSEN_FUNCTION_BY_KIND[operation.kind]} {expected}{value_text(operation.value)}"
     if operation.ok:
         return label
-    return f"{label} ({'indeterminate' if operation.outcome is WriteOutcome.UNKNOWN else 'failed'})"
+    if operation.outcome is WriteOutcome.UNKNOWN:
+        return f"{label} (indeterminate)"
+    return f"{label} (failed)"
 
 
 def _value_text(value: int) -> str:

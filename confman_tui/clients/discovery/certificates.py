@@ -1,4 +1,12 @@
-"""Finds out when the certificates of the client, the servers and their CAs expire."""
+"""Finds out when the certificates of the client, the servers and their CAs expire.
+
+Python's ``ssl`` decodes only certificates that it has verified, so this module reads their binary form, DER, itself
+(RFC 5280, 4.1). Each field is a tag byte, a length and the content. Three consecutive fields are of interest:
+
+    issuer | validity: notBefore, notAfter | subject
+
+A regular expression finds the validity, and thereby its two neighbours.
+"""
 
 from __future__ import annotations
 
@@ -20,8 +28,13 @@ from confman_tui.core.errors import UsageError
 CLIENT_CERTIFICATE = "the client certificate"
 _TIMEOUT_S = 2.0
 _PEM_CERTIFICATE_PATTERN = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
-_DER_VALIDITY_PATTERN = re.compile(rb"(?s)\x30.(?:\x17\x0d|\x18\x0f)\d+Z(?:\x17\x0d(\d{12})|\x18\x0f(\d{14}))Z")
-"""Matches notBefore and notAfter in DER (RFC 5280, 4.1), since ``ssl`` decodes only verified certificates."""
+_DER_VALIDITY_PATTERN = re.compile(
+    rb"(?s)\x30."  # a SEQUENCE and its length
+    rb"(?:\x17\x0d|\x18\x0f)\d+Z"  # notBefore: a UTCTime or a GeneralizedTime
+    rb"(?:\x17\x0d(?P<short_year>\d{12})|\x18\x0f(?P<full_year>\d{14}))Z"  # notAfter: [YY]YYMMDDHHMMSS
+)
+_DER_LONG_LENGTH = 128
+"""A length byte of this value plus n says that the next n bytes hold the length."""
 
 
 class Expiry(NamedTuple):
@@ -36,28 +49,48 @@ class Expiry(NamedTuple):
 
 async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expiry]:
     """Return the expiry of each readable client, server and CA certificate. Sends no request to the nodes."""
-    nodes, found = [node for node in nodes if node.startswith("https:")], {}
-    nodes_by_certificate = {f"the certificate of {node}": node for node in nodes}
+    tls_nodes = [node for node in nodes if node.startswith("https:")]
+    if not tls_nodes:
+        return []
+    nodes_by_name = {f"the certificate of {node}": node for node in tls_nodes}
+
+    certificates_by_name: dict[str, list[bytes]] = {}
     with suppress(OSError, ValueError, UsageError):  # the files may be replaced at this moment
-        if not nodes:
-            return []
-        if options.cert_file and (
-            own := _PEM_CERTIFICATE_PATTERN.search(await asyncio.to_thread(Path(options.cert_file).read_bytes))
-        ):
-            found[CLIENT_CERTIFICATE] = [b64decode(own[1])]
+        if options.cert_file:
+            pem = await asyncio.to_thread(Path(options.cert_file).read_bytes)
+            if first_certificate := _PEM_CERTIFICATE_PATTERN.search(pem):
+                certificates_by_name[CLIENT_CERTIFICATE] = [b64decode(first_certificate[1])]
+
         unverified = make_context(replace(options, insecure=True))
-        served = await asyncio.gather(*(_server_certificate(node, unverified) for node in nodes))
-        found |= {name: [der] for name, der in zip(nodes_by_certificate, served, strict=True)}
-        cas = make_context(options).get_ca_certs(binary_form=True)
-        # a bundle may hold expired CAs that nothing depends on
-        found["the CA certificate"] = [
-            ca for ca in cas if len(cas) == 1 or any(_is_issuer_of(ca, der) for der in served)
-        ]
-    ends = {name: max(map(_expiry_timestamp, ders), default=0.0) for name, ders in found.items()}
-    return [Expiry(name, at, nodes_by_certificate.get(name, "")) for name, at in ends.items() if at]
+        served = await asyncio.gather(*(_server_certificate(node, unverified) for node in tls_nodes))
+        for name, der in zip(nodes_by_name, served, strict=True):
+            certificates_by_name[name] = [der]
+
+        certificates_by_name["the CA certificate"] = _cas_in_use(options, served)
+
+    expiries = []
+    for name, certificates in certificates_by_name.items():
+        expires_at = max(map(_expiry_timestamp, certificates), default=0.0)
+        if expires_at:
+            expiries.append(Expiry(name, expires_at, nodes_by_name.get(name, "")))
+    return expiries
+
+
+def _cas_in_use(options: TlsOptions, served: Sequence[bytes]) -> list[bytes]:
+    """Return the only trusted CA, or those that issued a served certificate. A bundle may hold expired CAs that
+    nothing depends on."""
+    cas = make_context(options).get_ca_certs(binary_form=True)
+    if len(cas) == 1:
+        return cas
+    in_use = []
+    for ca in cas:
+        if any(_is_issuer_of(ca, der) for der in served):
+            in_use.append(ca)
+    return in_use
 
 
 async def _server_certificate(node: str, context: ssl.SSLContext) -> bytes:
+    """Return the node's certificate as DER; empty if there is no TLS handshake in time."""
     with suppress(OSError):
         async with asyncio.timeout(_TIMEOUT_S):
             _, writer = await asyncio.open_connection(host_of(node), port_of(node), ssl=context)
@@ -69,20 +102,36 @@ async def _server_certificate(node: str, context: ssl.SSLContext) -> bytes:
 
 def _expiry_timestamp(der: bytes) -> float:
     """Return a DER certificate's expiry in seconds since the epoch, or 0 if it can't be read."""
-    with suppress(ValueError):
-        if found := _DER_VALIDITY_PATTERN.search(der):
-            digits = found[2] or (b"20" if found[1] < b"50" else b"19") + found[1]
-            return datetime.strptime(f"{digits.decode()}Z", "%Y%m%d%H%M%S%z").timestamp()
-    return 0.0
+    validity = _DER_VALIDITY_PATTERN.search(der)
+    if validity is None:
+        return 0.0
+    digits = validity["full_year"]
+    if not digits:
+        # A year of two digits is between 1950 and 2049.
+        century = b"20" if validity["short_year"] < b"50" else b"19"
+        digits = century + validity["short_year"]
+    try:
+        return datetime.strptime(f"{digits.decode()}Z", "%Y%m%d%H%M%S%z").timestamp()
+    except ValueError:
+        return 0.0
 
 
 def _is_issuer_of(ca: bytes, der: bytes) -> bool:
-    """Return whether the subject of ``ca`` equals the issuer of ``der``. Both are DER, where the issuer is just before
-    the validity field and the subject just after it."""
-    of_ca, of_der = _DER_VALIDITY_PATTERN.search(ca), _DER_VALIDITY_PATTERN.search(der)
-    if of_ca is None or of_der is None:
+    """Return whether the subject of the certificate ``ca`` equals the issuer of the certificate ``der``."""
+    ca_validity = _DER_VALIDITY_PATTERN.search(ca)
+    validity = _DER_VALIDITY_PATTERN.search(der)
+    if ca_validity is None or validity is None:
         return False
-    subject = ca[of_ca.end() :]
-    extra = subject[1] - 128 if subject[1] > 127 else 0
-    length = int.from_bytes(subject[2 : 2 + extra]) if extra else subject[1]
-    return der[: of_der.start()].endswith(subject[: 2 + extra + length])
+    ca_subject = _first_field(ca[ca_validity.end() :])
+    ends_with_issuer = der[: validity.start()]
+    return ends_with_issuer.endswith(ca_subject)
+
+
+def _first_field(der: bytes) -> bytes:
+    """Return the field at the start of ``der``, with its tag and length."""
+    content_start = 2
+    length = der[1]
+    if length > _DER_LONG_LENGTH:
+        content_start += length - _DER_LONG_LENGTH
+        length = int.from_bytes(der[2:content_start])
+    return der[: content_start + length]

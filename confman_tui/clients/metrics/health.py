@@ -1,4 +1,8 @@
-"""Extracts health data from a node's metrics."""
+"""Extracts health data from a node's Prometheus metrics: fsync latency, quota, counters of entries, and live peers.
+
+The fsync histogram is cumulative since the node started. To get the p99 of recent fsyncs, we keep the histograms of
+the last `FSYNC_WINDOW_S`, and subtract the oldest from the newest.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from itertools import islice
 from math import isfinite
-from typing import Final
+from typing import Final, NamedTuple
 
 from confman_tui.clients.metrics.activity import HealthMetrics
 from confman_tui.clients.metrics.exposition import MAX_COUNT, MAX_LINES
@@ -23,39 +27,47 @@ _PEER_ID_LABEL: Final = re.compile(rb'Remote="([0-9a-f]{1,16})"')
 _OWN_ID_LABEL: Final = re.compile(rb'server_id="([0-9a-f]{1,16})"')
 
 
+class _FsyncScrape(NamedTuple):
+    at: float
+    histogram: Histogram
+
+
 class HealthReader:
     """Extracts `HealthMetrics` from one node's successive scrapes."""
 
     def __init__(self, metrics: Metrics) -> None:
         self._metrics = metrics
-        self._recent_fsync_histograms: deque[tuple[float, Histogram]] = deque()
+        self._window: deque[_FsyncScrape] = deque()
+        """The recent scrapes, oldest first."""
 
     def read(self, body: bytes, fsyncs: Histogram, at: float, scrape_s: float = 0.0) -> HealthMetrics:
         """Return a scrape's health data. ``fsyncs`` is the cumulative histogram in ``body``, scraped at ``at``."""
-        window, series = self._recent_fsync_histograms, self._metrics.health
-        if window and fsyncs.count < window[-1][1].count:
-            window.clear()  # the node has restarted
-        while len(window) > 1 and window[0][0] < at - FSYNC_WINDOW_S:
-            window.popleft()
-        base = Histogram()
+        self._drop_outdated_scrapes(fsyncs, at)
+        window = self._window
+
+        base = Histogram()  # as when the node started
         period_s = 0.0
-        if window and fsyncs.count - window[0][1].count >= MIN_FSYNCS:
-            base_at, base = window[0]
-            period_s = at - base_at
+        if window and fsyncs.count - window[0].histogram.count >= MIN_FSYNCS:
+            base = window[0].histogram
+            period_s = at - window[0].at
+
         if fsyncs.buckets:
-            p99, latest = p99_between(base, fsyncs), p99_between(window[-1][1], fsyncs) if window else None
-        else:
-            p99 = latest = fsyncs.p99_ms
-        window.append((at, fsyncs))
-        peers = [(_PEER_ID_LABEL.search(labels), active) for labels, active in _samples(body, series.peers)]
+            p99_ms = p99_between(base, fsyncs)
+            latest_p99_ms = p99_between(window[-1].histogram, fsyncs) if window else None
+        else:  # a summary has no buckets, but a p99 of its own
+            p99_ms = fsyncs.p99_ms
+            latest_p99_ms = fsyncs.p99_ms
+        window.append(_FsyncScrape(at, fsyncs))
+
+        series = self._metrics.health
         return HealthMetrics(
-            fsync_p99_ms=p99,
+            fsync_p99_ms=p99_ms,
             fsyncs=fsyncs.count - base.count,
             fsync_period_s=period_s if fsyncs.buckets else None,
-            latest_fsync_p99_ms=latest,
+            latest_fsync_p99_ms=latest_p99_ms,
             quota_bytes=_first_sample_value(body, series.quota),
             commits=_first_sample_value(body, series.commits),
-            live_peers=tuple(peer[1].decode() for peer, active in peers if peer and active) if peers else None,
+            live_peers=_live_peers(body, series),
             applies=_applied_entries(body, series),
             appends=_sum_of_samples(body, series.appends),
             pending=_sum_of_samples(body, series.pending),
@@ -63,11 +75,21 @@ class HealthReader:
             scrape_s=scrape_s,
         )
 
+    def _drop_outdated_scrapes(self, fsyncs: Histogram, now: float) -> None:
+        """Drop the scrapes from before a restart, and those older than `FSYNC_WINDOW_S` except for the latest."""
+        window = self._window
+        if window and fsyncs.count < window[-1].histogram.count:
+            window.clear()  # the node has restarted
+        while len(window) > 1 and window[0].at < now - FSYNC_WINDOW_S:
+            window.popleft()
+
 
 def member_id_in_metrics(body: bytes, metrics: Metrics) -> str:
     """Return the ID of the member that served the metrics in ``body``; empty if the metrics have no ID."""
-    labels = (_OWN_ID_LABEL.search(labels) for labels, _ in _samples(body, metrics.health.member))
-    return next((found[1].decode() for found in labels if found), "")
+    for labels, _ in _samples(body, metrics.health.member):
+        if own_id := _OWN_ID_LABEL.search(labels):
+            return own_id[1].decode()
+    return ""
 
 
 def p99_between(before: Histogram, after: Histogram) -> float | None:
@@ -75,18 +97,33 @@ def p99_between(before: Histogram, after: Histogram) -> float | None:
     rank = 0.99 * (after.count - before.count)
     if rank <= 0:
         return None
-    lower, below = 0.0, 0
-    for upper in sorted(filter(isfinite, after.buckets)):
-        count = after.buckets[upper] - before.buckets.get(upper, 0)
-        if count >= rank:
-            return lower + (upper - lower) * (rank - below) / (count - below)
-        lower, below = upper, count
-    return lower
+    lower_ms = 0.0
+    up_to_lower = 0
+    for upper_ms in sorted(filter(isfinite, after.buckets)):
+        up_to_upper = after.buckets[upper_ms] - before.buckets.get(upper_ms, 0)
+        if up_to_upper >= rank:
+            return lower_ms + (upper_ms - lower_ms) * (rank - up_to_lower) / (up_to_upper - up_to_lower)
+        lower_ms = upper_ms
+        up_to_lower = up_to_upper
+    return lower_ms  # the p99 is in the last bucket, which has no upper bound
+
+
+def _live_peers(body: bytes, series: HealthSeries) -> tuple[str, ...] | None:
+    """Return the member IDs of the connected peers; None if the metrics say nothing about peers."""
+    samples = list(_samples(body, series.peers))
+    if not samples:
+        return None
+    peer_ids = []
+    for labels, is_connected in samples:
+        peer_id = _PEER_ID_LABEL.search(labels)
+        if peer_id and is_connected:
+            peer_ids.append(peer_id[1].decode())
+    return tuple(peer_ids)
 
 
 def _applied_entries(body: bytes, series: HealthSeries) -> int | None:
-    """Return the count of applied entries. Without that series, a system's counter of commits stands for it, and is
-    zero if it is missing too: a counter appears with its first event."""
+    """Return the count of applied entries or, without that series, the count of commits. If the system has a counter
+    of commits but the metrics lack it, that is zero: a counter appears only with its first event."""
     applies = _sum_of_samples(body, series.applies)
     if applies is None and series.commits:
         return _first_sample_value(body, series.commits) or 0
@@ -104,8 +141,11 @@ def _first_sample_value(body: bytes, name: str) -> int | None:
 
 def _samples(body: bytes, name: str) -> Iterator[tuple[bytes, float]]:
     """Yield the labels and value of a metric's valid samples. Searching is far cheaper than parsing it all."""
-    pattern = b"\n" + re.escape(name.encode()) + rb"(\{[^\n]{0,500}\})? (\S{1,40})"
-    for found in islice(re.finditer(pattern, body), MAX_LINES) if name else ():
+    if not name:  # the system has no such series
+        return
+    pattern = b"\n" + re.escape(name.encode()) + rb"(?P<labels>\{[^\n]{0,500}\})? (?P<value>\S{1,40})"
+    for sample in islice(re.finditer(pattern, body), MAX_LINES):
         with suppress(ValueError):
-            if 0 <= (value := float(found[2])) <= MAX_COUNT:
-                yield found[1] or b"", value
+            value = float(sample["value"])
+            if 0 <= value <= MAX_COUNT:
+                yield sample["labels"] or b"", value

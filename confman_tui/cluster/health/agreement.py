@@ -1,10 +1,21 @@
-"""Finds members that disagree about the member list, the leader or the data. No I/O."""
+"""Finds members that disagree about the member list, the leader or the data. No I/O.
+
+- Member lists: a serving member lists other voters than another member, and lag does not explain that. (A member
+  "serves" if a linearizable request through it has succeeded recently.)
+- Leaders: two leaders serve at the same time.
+- Data: two members have different revisions at the same applied index, or different hashes at the same revision.
+
+Members are polled at different moments, and may lag, so their polls often differ briefly. Such a difference becomes a
+"conflict", with a health finding, only when it has lasted for `FAILURE_GRACE_S`. Until then its members are at most
+"suspects".
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import combinations, permutations
+from typing import NamedTuple
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_cluster import (
@@ -23,6 +34,15 @@ from confman_tui.core.silence import FAILURE_GRACE_S
 Conflicts = dict[str, HealthFinding]
 """The contradiction that each member is involved in, by its name."""
 
+_Pair = tuple[str, str]
+"""The names of two members."""
+
+
+class _ListContradiction(NamedTuple):
+    finding: HealthFinding
+    read_at: float
+    """When the older of the two member lists was read."""
+
 
 class MemberListComparison:
     """Compares the nodes' member lists. A mere difference proves nothing: lagging or cut-off members differ too."""
@@ -30,33 +50,47 @@ class MemberListComparison:
     def __init__(self) -> None:
         self.pending = False
         """Whether a node's member list has not arrived yet, or a contradiction is not confirmed yet."""
-        self._contradicting_since: dict[tuple[str, str], float] = {}
+        self._contradicting_since: dict[_Pair, float] = {}
         self._voters: set[str] = set()
         self._departed_voters: set[str] = set()
         """The voters that were seen to leave while a quorum stayed."""
 
     def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> Conflicts:
-        """Return the contradictions that have lasted."""
+        """Return the contradictions that both members' lists still show `FAILURE_GRACE_S` after they were first seen.
+        All members that are involved in any of them get the same finding."""
         self._track_removed_voters({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
-        found = {
-            (member.name, other.name): (min(member.listed_voters.at, other.listed_voters.at), finding)
-            for member, other in permutations(listing, 2)
-            if member.listed_voters.raft_ids
-            and other.listed_voters.raft_ids
-            and (finding := self._contradiction(member, other, now))
-        }
-        self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in found}
-        lasting = {
-            pair: finding
-            for pair, (read_at, finding) in found.items()
-            if read_at > self._contradicting_since[pair] + FAILURE_GRACE_S
-        }
-        self.pending = not lasting and (bool(found) or any(not member.listed_voters.at for member in listing))
-        return {name: lasting[min(lasting)] for pair in lasting for name in pair}
+        contradictions = self._contradictions_among(listing, now)
+        self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in contradictions}
+
+        lasting = []
+        for pair, contradiction in contradictions.items():
+            if contradiction.read_at > self._contradicting_since[pair] + FAILURE_GRACE_S:
+                lasting.append(pair)
+        if not lasting:
+            self.pending = bool(contradictions) or any(not member.listed_voters.at for member in listing)
+            return {}
+
+        self.pending = False
+        finding = contradictions[min(lasting)].finding
+        conflicts: Conflicts = {}
+        for name, other_name in lasting:
+            conflicts[name] = finding
+            conflicts[other_name] = finding
+        return conflicts
+
+    def _contradictions_among(self, members: Sequence[EndpointReports], now: float) -> dict[_Pair, _ListContradiction]:
+        contradictions = {}
+        with_voters = [member for member in members if member.listed_voters.raft_ids]
+        for member, other in permutations(with_voters, 2):
+            if finding := self._contradiction(member, other, now):
+                read_at = min(member.listed_voters.at, other.listed_voters.at)
+                contradictions[member.name, other.name] = _ListContradiction(finding, read_at)
+        return contradictions
 
     def _track_removed_voters(self, voters: set[str]) -> None:
-        if len(gone := self._voters - voters) < quorum_of(len(self._voters)):
+        gone = self._voters - voters
+        if len(gone) < quorum_of(len(self._voters)):
             self._departed_voters |= gone
         self._departed_voters -= voters
         self._voters = voters
@@ -70,6 +104,7 @@ class MemberListComparison:
         if own == others or not member.poll.leader or not member.serves(now, member.leader_reported_since):
             return None
         if member.poll.leader == other.poll.leader:
+            # Lag is ruled out once each has applied the log up to where the other reported its list.
             if member.has_applied(other.voters_commit_index) and other.has_applied(member.voters_commit_index):
                 return MemberListsDiffer(serving=member.name, other=other.name)
             return None
@@ -88,26 +123,26 @@ class ContradictionFinder:
         self.member_lists = MemberListComparison()
         self.hashes: Mapping[str, int] = {}
         """Each member's hash of the data at one revision, by member name."""
-        self._revisions: dict[tuple[str, str], RevisionMismatch] = {}
-        """By the names of the two members."""
+        self._revisions: dict[_Pair, RevisionMismatch] = {}
+        """The confirmed differences in revision."""
 
     def compare(
         self, members: Sequence[EndpointReports], membership: Membership, now: float
     ) -> tuple[Conflicts, set[str]]:
         """Return the conflicts by member name, and the names of members whose disagreement may be only momentary."""
         names = {member.name for member in members}
-        self._revisions = {pair: seen for pair, seen in self._revisions.items() if names.issuperset(pair)}
+        self._revisions = {pair: mismatch for pair, mismatch in self._revisions.items() if names.issuperset(pair)}
         responding = [member for member in members if member.poll and member.poll.leader and not member.poll.proxy]
         suspects = self._members_with_unconfirmed_revisions(responding)
-        split, serving_apart = _rival_leaders(responding, now)
+        lasting_rivals, brief_rivals = _rival_leaders(responding, now)
         list_conflicts = self.member_lists.compare(members, membership, now)
         if list_conflicts:
             # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
-            conflicts = _split_brain_conflicts(responding, split | serving_apart) or list_conflicts
+            conflicts = _split_brain_conflicts(responding, lasting_rivals | brief_rivals) or list_conflicts
         else:
-            suspects |= serving_apart
-            conflicts = _deposed_leader_conflicts(responding, split, membership)
-            conflicts = conflicts or _split_brain_conflicts(responding, split)
+            suspects |= brief_rivals
+            conflicts = _deposed_leader_conflicts(responding, lasting_rivals, membership)
+            conflicts = conflicts or _split_brain_conflicts(responding, lasting_rivals)
         return self._data_conflicts() | conflicts, suspects
 
     def _members_with_unconfirmed_revisions(self, responding: Sequence[EndpointReports]) -> set[str]:
@@ -125,33 +160,41 @@ class ContradictionFinder:
         if first.vitals.applied_index != second.vitals.applied_index:
             return False
         # A status reads the two numbers one after the other, so they count only once both are stable.
-        still_s = min(member.vitals_at - member.applied_unchanged_since for member in (first, second))
+        stable_s = min(member.vitals_at - member.applied_unchanged_since for member in (first, second))
         if first.vitals.revision == second.vitals.revision:
-            if still_s > 0:
+            if stable_s > 0:
                 self._revisions.pop((first.name, second.name), None)
             return False
-        if still_s >= FAILURE_GRACE_S:
+        if stable_s >= FAILURE_GRACE_S:
             mismatch = RevisionMismatch(first.vitals.applied_index, first.vitals.revision, second.vitals.revision)
             self._revisions[first.name, second.name] = mismatch
-        return 0 < still_s < FAILURE_GRACE_S
+        return 0 < stable_s < FAILURE_GRACE_S
 
     def _data_conflicts(self) -> Conflicts:
-        pairs: dict[tuple[str, str], RevisionMismatch | None] = dict(self._revisions)
+        """Return a conflict for the members whose data differs from that of the most other members. If A differs from
+        B and from C, that is A. If only A and B are known to differ, it is both."""
+        differing: dict[_Pair, RevisionMismatch | None] = dict(self._revisions)
         for first, second in combinations(self.hashes, 2):
             if self.hashes[first] != self.hashes[second]:
-                pairs.setdefault((first, second), None)
-        if not pairs:
+                differing.setdefault((first, second), None)
+        if not differing:
             return {}
-        counts = Counter(name for pair in pairs for name in pair)
-        odd = tuple(name for name, count in counts.items() if count == max(counts.values()))
-        others = tuple(name for name in counts if name not in odd)
-        return dict.fromkeys(odd, DataDiverged(diverged=odd, others=others, revisions=next(iter(pairs.values()))))
+
+        differences_by_name = Counter[str]()
+        for pair in differing:
+            differences_by_name.update(pair)
+        max_differences = max(differences_by_name.values())
+        diverged = tuple(name for name, count in differences_by_name.items() if count == max_differences)
+        others = tuple(name for name in differences_by_name if name not in diverged)
+        first_mismatch = next(iter(differing.values()))
+        return dict.fromkeys(diverged, DataDiverged(diverged=diverged, others=others, revisions=first_mismatch))
 
 
 def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[set[str], set[str]]:
-    """Return the names of leaders that serve at the same time: (for too long to be of one cluster, only briefly)."""
-    split: set[str] = set()
-    serving_apart: set[str] = set()
+    """Return the names of leaders that serve at the same time, in two sets: those that have done so for too long to be
+    of one cluster, and those that have done so only briefly."""
+    lasting_rivals: set[str] = set()
+    brief_rivals: set[str] = set()
     # A node that names an old leader may be served through it, since that one forwards to its successor.
     leaders = [(member, member.poll.leader) for member in responding if member.poll and member.poll.role == "leader"]
     for (first, named_by_first), (second, named_by_second) in combinations(leaders, 2):
@@ -160,34 +203,38 @@ def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[s
         since = max(first.leader_reported_since, second.leader_reported_since)
         # In one cluster, no read can succeed through a leader after its successor was elected.
         if min(first.served_at, second.served_at) > since + FAILURE_GRACE_S:
-            split |= {first.name, second.name}
+            lasting_rivals |= {first.name, second.name}
         elif first.serves(now, since) and second.serves(now, since):
-            serving_apart |= {first.name, second.name}
-    return split, serving_apart
+            brief_rivals |= {first.name, second.name}
+    return lasting_rivals, brief_rivals
 
 
 def _deposed_leader_conflicts(
     responding: Sequence[EndpointReports], leaders: set[str], membership: Membership
 ) -> Conflicts:
-    """Return a conflict for each of these serving leaders that the majority does not follow. Only without terms: there,
-    a server that has missed its own replacement stays active and serves what it has."""
+    """Return a conflict for each of these serving leaders that the majority does not follow. This applies only to
+    systems that report no terms: there, a server that has missed its own replacement stays active and serves what it
+    has."""
     polls = {member.name: member.poll for member in responding if member.poll and member.poll.term is None}
-    followed = [
-        name
-        for name in leaders & polls.keys()
-        if membership.spare_votes(poll.node for poll in polls.values() if poll.leader == polls[name].leader) >= 0
-    ]
-    if len(followed) != 1 or any(poll.has_only_role for poll in polls.values()):
+    followed_by_majority = []
+    for name in leaders & polls.keys():
+        supporters = [poll.node for poll in polls.values() if poll.leader == polls[name].leader]
+        if membership.spare_votes(supporters) >= 0:
+            followed_by_majority.append(name)
+    if len(followed_by_majority) != 1 or any(poll.has_only_role for poll in polls.values()):
         return {}
-    return {name: DeposedLeaderServes(deposed=name, followed=followed[0]) for name in leaders.difference(followed)}
+    deposed = leaders.difference(followed_by_majority)
+    return {name: DeposedLeaderServes(deposed=name, followed=followed_by_majority[0]) for name in deposed}
 
 
 def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> Conflicts:
     """Return a conflict for each of these serving leaders, given by name, and for the members that follow them."""
-    named = {member.poll.leader for member in responding if member.poll and member.name in leaders}
-    members = [member for member in responding if member.poll and member.poll.leader in named]
-    halves: dict[str | None, list[str]] = {}
-    for member in members:
-        halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)
-    finding = SeparateClusters(halves=tuple(tuple(names) for names in halves.values()))
-    return {member.name: finding for member in members}
+    reported_leaders = {member.poll.leader for member in responding if member.poll and member.name in leaders}
+    involved = []
+    names_by_leader: dict[str | None, list[str]] = {}
+    for member in responding:
+        if member.poll and member.poll.leader in reported_leaders:
+            involved.append(member.name)
+            names_by_leader.setdefault(member.poll.leader, []).append(member.name)
+    halves = tuple(tuple(names) for names in names_by_leader.values())
+    return dict.fromkeys(involved, SeparateClusters(halves=halves))

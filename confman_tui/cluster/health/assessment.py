@@ -1,4 +1,14 @@
-"""Computes the cluster's health, failure tolerance and findings from the evidence about each member. Pure."""
+"""Computes the cluster's health from the evidence about each member. Pure.
+
+`assess` takes three steps:
+
+1. It looks for an "outage": the one finding that says why the cluster as a whole does not work, such as no quorum.
+2. It adds the findings about single members and the links between them.
+3. If there is a leader, and no outage or contradiction, it computes how many more voters may fail.
+
+Much of the evidence has three values: True, False, and None for unknown. So ``is False`` means "was seen to fail",
+and ``is not False`` means "may work".
+"""
 
 from __future__ import annotations
 
@@ -46,36 +56,49 @@ def assess(
     nothing_commits: HealthFinding | None = None,
 ) -> ClusterHealth:
     """Return the cluster's health from the evidence about all members, including those that are not polled.
-    ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
-    Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs.
-    ``unlisted_leader`` says that a member without an endpoint may lead; only a known lack of quorum outweighs it.
-    ``lost_quorum`` says that there is no quorum, for a cluster whose voters are unknown. ``nothing_commits`` is the
-    outage unless another one explains it."""
+
+    ``may_serve`` says that a request has succeeded since the members' states last changed, or that the first check is
+    still pending. Unreachable members are then no evidence of an outage. ``counted_voters`` is the number of voters
+    in a member list that has no IDs.
+
+    The caller may offer three findings as the outage:
+
+    - ``nothing_commits`` is used if no other outage is found.
+    - ``lost_quorum`` replaces the outage that is found, if the cluster's voters are unknown.
+    - ``unlisted_leader`` (a member without an endpoint may lead) replaces any outage but a known lack of quorum.
+    """
     known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
     failures = list(contradictions)
+
     outage = _outage_finding(known, has_leader, may_serve)
-    lacks_quorum = outage is not None and outage.kind is Problem.NO_QUORUM and not known.size_assumed
-    if unlisted_leader is not None and outage is not None and not lacks_quorum:
-        outage = unlisted_leader
-    if lost_quorum is not None and outage is not None and known.size_unknown:
-        outage = lost_quorum
     if outage is None:
         outage = nothing_commits
+    elif lost_quorum is not None and known.size_unknown:
+        outage = lost_quorum
+    elif unlisted_leader is not None:
+        surely_lacks_quorum = outage.kind is Problem.NO_QUORUM and not known.size_assumed
+        if not surely_lacks_quorum:
+            outage = unlisted_leader
     if outage is not None:
         failures.append(outage)
+
+    findings = list(failures)
     follows_unlisted = unlisted_leader is not None and any(member.role is Role.FOLLOWER for member in members)
-    findings = [
-        *failures,
-        *(finding for member in members for finding in _member_findings(member, has_leader or follows_unlisted)),
-        *(_broken_link_findings(members) if has_leader else ()),
-        *known.findings,
-    ]
+    for member in members:
+        findings += _member_findings(member, has_leader or follows_unlisted)
+    if has_leader:
+        findings += _broken_link_findings(members)
+    findings += known.findings
+
     health = replace(known, findings=_worst_first(findings))
-    return health if failures or not has_leader else _with_failure_tolerance(health)
+    if failures or not has_leader:
+        return health
+    return _with_failure_tolerance(health)
 
 
 def _worst_first(findings: Sequence[HealthFinding]) -> tuple[HealthFinding, ...]:
-    """Sort the findings. If no member applies anything, that is said once, and not of each."""
+    """Sort the findings by severity, with alarms first among equals. If no member applies anything, drop the findings
+    that say so of single members."""
     if any(isinstance(finding, NothingApplied) for finding in findings):
         findings = [finding for finding in findings if type(finding) is not of_members.MemberStalled]
 
@@ -86,14 +109,13 @@ def _worst_first(findings: Sequence[HealthFinding]) -> tuple[HealthFinding, ...]
 
 
 def _with_failure_tolerance(health: ClusterHealth) -> ClusterHealth:
+    """Add how many more voters may fail: at least, and at most."""
     members = health.members
     non_voters = health.unidentified_non_voters
+    at_least = 0 if health.size_unknown else failure_tolerance(members, non_voters=non_voters)
     catching_up = [member.name for member in members if member.evidence.catching_up]
-    return replace(
-        health,
-        tolerates=0 if health.size_unknown else max(0, failure_tolerance(members, non_voters=non_voters)),
-        tolerates_at_most=max(0, failure_tolerance(members, catching_up, optimistic=True, non_voters=non_voters)),
-    )
+    at_most = failure_tolerance(members, catching_up, optimistic=True, non_voters=non_voters)
+    return replace(health, tolerates=max(0, at_least), tolerates_at_most=max(0, at_most))
 
 
 def failure_tolerance(
@@ -103,40 +125,73 @@ def failure_tolerance(
     optimistic: bool = False,
     non_voters: int = 0,
 ) -> int:
-    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none. All links
-    are required because a partly connected quorum can fail to elect a leader, if its only fully connected member has
-    the shortest log. ``assumed_failed`` names members to count as failed. Any ``non_voters`` of the possible voters,
-    except the leader, may lack a vote: the worst choice counts. ``optimistic`` takes the best choice instead, and
-    counts unknown members and links as working."""
+    """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none.
+
+    All links within the quorum are required, because a partly connected one can fail to elect a leader: its only
+    fully connected member may have the shortest log. Example: A, B and C work, but the link between A and B is down.
+    The quorums are {A, C} and {B, C}. Neither survives the failure of C, so the result is 0.
+
+    ``assumed_failed`` names members to count as failed. ``non_voters`` says how many of the possible voters have no
+    vote, when it is unknown which; the leader certainly has one. The worst choice of them counts. ``optimistic``
+    takes the best choice instead, and counts unknown members and links as working.
+    """
     voters = [member for member in members if member.voter]
     quorum = quorum_of(len(voters) - non_voters)
-    working = [voter for voter in voters if (voter.works is not False if optimistic else voter.works)]
-    names = frozenset(member.name for member in working).difference(assumed_failed)
-    doubtful = {member.name for member in voters if member.role is not Role.LEADER}
-    wasted = max(0, non_voters - len(doubtful - names)) if optimistic else non_voters
-    wasted = min(wasted, len(doubtful & names))
-    broken = _broken_links(working, names, optimistic)
-    if not broken or len(names) > _MAX_VOTERS_FOR_EXACT_SEARCH:
-        return max(-1, len(names.difference(*broken)) - wasted - quorum)
-    quorums = [set(group) for group in combinations(names, quorum) if not any(link <= set(group) for link in broken)]
+    if optimistic:
+        working = [voter for voter in voters if voter.works is not False]
+    else:
+        working = [voter for voter in voters if voter.works]
+    working_names = frozenset(member.name for member in working).difference(assumed_failed)
+
+    # At worst, the members without a vote are working ones. At best, they are the ones that have failed anyway.
+    may_lack_vote = {member.name for member in voters if member.role is not Role.LEADER}
+    working_non_voters = non_voters
+    if optimistic:
+        working_non_voters = max(0, non_voters - len(may_lack_vote - working_names))
+    working_non_voters = min(working_non_voters, len(may_lack_vote & working_names))
+
+    broken_links = _broken_links(working, working_names, optimistic)
+    if not broken_links or len(working_names) > _MAX_VOTERS_FOR_EXACT_SEARCH:
+        fully_connected = working_names.difference(*broken_links)
+        return max(-1, len(fully_connected) - working_non_voters - quorum)
+
+    quorums = _connected_groups(working_names, quorum, broken_links)
 
     @cache
-    def spare(left: frozenset[str]) -> int:
-        intact = next((group for group in quorums if group <= left), None)
-        return -1 if intact is None else 1 + min(spare(left - {name}) for name in intact)
+    def tolerance_of(remaining: frozenset[str]) -> int:
+        intact_quorum = next((group for group in quorums if group <= remaining), None)
+        if intact_quorum is None:
+            return -1
+        # To leave no quorum, a member of this one must fail. Try each of them.
+        return 1 + min(tolerance_of(remaining - {name}) for name in intact_quorum)
 
-    choices = [spare(names.difference(without_vote)) for without_vote in combinations(doubtful & names, wasted)]
-    return max(choices) if optimistic else min(choices)
+    choices_of_non_voters = combinations(may_lack_vote & working_names, working_non_voters)
+    tolerances = [tolerance_of(working_names.difference(choice)) for choice in choices_of_non_voters]
+    return max(tolerances) if optimistic else min(tolerances)
+
+
+def _connected_groups(names: frozenset[str], size: int, broken_links: set[frozenset[str]]) -> list[set[str]]:
+    """Return each group of ``size`` members that has no broken link within it."""
+    groups = []
+    for combination in combinations(names, size):
+        group = set(combination)
+        if not any(link <= group for link in broken_links):
+            groups.append(group)
+    return groups
 
 
 def _broken_links(members: Iterable[MemberHealth], among: frozenset[str], optimistic: bool) -> set[frozenset[str]]:
     """Return the pairs of names whose link is down or, unless ``optimistic``, not confirmed."""
-    return {
-        frozenset((member.name, peer))
-        for member in members
-        for peer in (*member.evidence.cut_from, *(() if optimistic else member.evidence.unconfirmed_links))
-        if {member.name, peer} <= among
-    }
+    broken = set()
+    for member in members:
+        peers = list(member.evidence.cut_from)
+        if not optimistic:
+            peers += member.evidence.unconfirmed_links
+        for peer in peers:
+            link = frozenset((member.name, peer))
+            if link <= among:
+                broken.add(link)
+    return broken
 
 
 def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) -> HealthFinding | None:
@@ -148,14 +203,22 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
         return NoVoterObserved()
     if may_serve or any(member.evidence.conflict for member in members):
         return None
+
     quorum = quorum_of(health.voter_count)
-    if (no_quorum := _no_quorum_finding(health, voters, quorum)) is not None:
+    no_quorum = _no_quorum_finding(health, voters, quorum)
+    if no_quorum is not None:
         return no_quorum
+
     spare_voters = _spare_voters(voters, quorum)
-    if failing := _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1):
+    failing = _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1)
+    if failing:
         return _not_serving_finding(failing)
-    if has_leader and (nothing_applied := _nothing_applied_finding(voters)) is not None:
-        return nothing_applied
+
+    if has_leader:
+        nothing_applied = _nothing_applied_finding(voters)
+        if nothing_applied is not None:
+            return nothing_applied
+
     if spare_voters < 0 or not (has_leader or _may_hide_leader(voters, quorum)):
         has_advice = any(member.evidence.not_ready_advice for member in members)
         return NoWorkingLeader(has_leader=has_leader, has_advice_on_members=has_advice)
@@ -171,6 +234,7 @@ def _spare_voters(voters: Sequence[MemberHealth], quorum: int) -> int:
 
 
 def _nothing_applied_finding(voters: Sequence[MemberHealth]) -> HealthFinding | None:
+    """Return a finding if the leader makes no progress, and no voter is known to work."""
     if any(voter.works for voter in voters):
         return None
     stalled_leaders = [voter for voter in voters if voter.role is Role.LEADER and voter.evidence.progresses is False]
@@ -209,14 +273,18 @@ def _members_whose_failing_reads_are_an_outage(
     failing = [member for member in members if member.evidence.serves is False]
     # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
     unmatched = sum(member.role is Role.UNKNOWN and not member.voter for member in failing)
-    leader_or_quorum_fails = any(member.role is Role.LEADER for member in failing) or (
-        unmatched and unmatched > spare_voters
-    )
+    quorum_may_fail = unmatched > max(0, spare_voters)
+    leader_fails = any(member.role is Role.LEADER for member in failing)
     none_serves = not any(member.evidence.serves for member in members)
-    return failing if (leader_or_quorum_fails and none_serves) or (spare_voters < 0 and has_leader) else []
+    if none_serves and (leader_fails or quorum_may_fail):
+        return failing
+    if has_leader and spare_voters < 0:
+        return failing
+    return []
 
 
 def _may_hide_leader(voters: Sequence[MemberHealth], quorum: int) -> bool:
+    """Return whether the voters that refuse our polls are enough to have a leader that we can't see."""
     return sum(member.evidence.refuses_polls for member in voters) >= quorum
 
 
@@ -230,8 +298,10 @@ def _not_serving_finding(failing: Sequence[MemberHealth]) -> HealthFinding:
 
 
 def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
+    """Yield the first finding that applies to the member, if any does."""
     about = (member.name,)
     evidence = member.evidence
+    may_only_lack_leader = not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice)
     if evidence.refuses_polls:
         yield of_members.MemberRefusesPolls(members=about, error=member.error)
     elif member.role is Role.DOWN or evidence.responds is False:
@@ -242,8 +312,8 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
             timed_out=member.timed_out,
             returns_errors=member.returns_errors,
         )
-    elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
-        return
+    elif evidence.conflict or may_only_lack_leader:
+        return  # that is a problem of the cluster, not of this member
     elif evidence.connect_error:
         yield of_members.MemberRefusesConnections(members=about, condition=member.problem_text)
     elif evidence.leader_contact_error:
@@ -270,6 +340,7 @@ def _stalled_finding(member: MemberHealth) -> HealthFinding:
 
 
 def _broken_link_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
-    for first, second in combinations((member for member in members if member.role is not Role.DOWN), 2):
+    not_down = [member for member in members if member.role is not Role.DOWN]
+    for first, second in combinations(not_down, 2):
         if second.name in first.evidence.cut_from or first.name in second.evidence.cut_from:
             yield of_members.PeerLinkDown(members=(first.name, second.name))

@@ -1,4 +1,8 @@
-"""Merges the health findings that have one cause, for people. JSON and the record keep one finding per member."""
+"""Merges the health findings that have one cause, for people. JSON and the record keep one finding per member.
+
+Findings count as having one cause if they give the same advice. Most findings are a subject and a predicate, and
+those with the same predicate share a sentence: "A is down" and "B is down" become "each of A, B is down".
+"""
 
 from __future__ import annotations
 
@@ -27,19 +31,28 @@ def findings_by_cause(findings: Iterable[HealthFinding], ended: Collection[Healt
 
 
 def _merged_text(group: Sequence[HealthFinding], ended: Collection[HealthFinding]) -> str:
-    if group[0].kind is Problem.NOT_SERVING:  # it names the members whose reads fail
+    if group[0].kind is Problem.NOT_SERVING:  # that finding already names the members whose reads fail
         group = [finding for finding in group if finding.kind is not Problem.MEMBER_STALLED]
+
     sentences = {}
-    alike: dict[str, list[HealthFinding]] = {}
+    by_predicate: dict[str, list[HealthFinding]] = {}
     for finding in group:
-        words = Phrasing(is_past=finding in ended)
-        sentences[finding] = finding.sentence(words)
-        alike.setdefault(finding.predicate(words) or sentences[finding], []).append(finding)
-    text = "; ".join(
-        f"each of {', '.join(finding.subject for finding in same)} {predicate}" if len(same) > 1 else sentences[same[0]]
-        for predicate, same in alike.items()
-    )
-    first, *others = group
+        phrasing = Phrasing(is_past=finding in ended)
+        sentences[finding] = finding.sentence(phrasing)
+        predicate = finding.predicate(phrasing) or sentences[finding]
+        by_predicate.setdefault(predicate, []).append(finding)
+
+    clauses = []
+    for predicate, alike in by_predicate.items():
+        if len(alike) > 1:
+            subjects = ", ".join(finding.subject for finding in alike)
+            clauses.append(f"each of {subjects} {predicate}")
+        else:
+            clauses.append(sentences[alike[0]])
+    text = "; ".join(clauses)
+
+    worst, *others = group
     if len(text) > _MAX_TEXT_CHARS and others:
-        return f"{sentences[first]}; likewise {', '.join(finding.subject or sentences[finding] for finding in others)}"
+        other_subjects = ", ".join(finding.subject or sentences[finding] for finding in others)
+        return f"{sentences[worst]}; likewise {other_subjects}"
     return text

@@ -1,4 +1,9 @@
-"""Accumulates the health findings of a whole run or ``watch`` command, with bounded memory."""
+"""Accumulates the health findings of a whole run or ``watch`` command, with bounded memory.
+
+Each assessment of the cluster's health lists the findings of that moment. The record has one `SeenFinding` for each
+problem (`HealthFinding.key`), however often that comes and goes. A finding is "active" while the latest assessment
+has it.
+"""
 
 from __future__ import annotations
 
@@ -35,20 +40,51 @@ class SeenFinding:
         return self.text + (", since cleared" if self.cleared else "")
 
 
-def _with_finding(seen: SeenFinding, present: HealthFinding | None) -> SeenFinding:
-    if present is None:
-        return replace(seen, finding=seen.without_timeout or seen.finding)
-    may_be_starting = present.timed_out or present.returns_errors
-    return replace(seen, finding=present, without_timeout=seen.without_timeout if may_be_starting else present)
+def _after_presence(seen: SeenFinding, finding: HealthFinding, at: float, elapsed_s: float) -> SeenFinding:
+    """Return ``seen`` after an assessment that has the problem, as ``finding``."""
+    if seen.active:
+        times = seen.times
+        seconds = seen.seconds + elapsed_s
+    else:
+        times = seen.times + 1
+        seconds = seen.seconds
+    may_be_starting = finding.timed_out or finding.returns_errors
+    return replace(
+        seen,
+        finding=finding,
+        times=times,
+        seconds=seconds,
+        active=True,
+        cleared=False,
+        last_at=at,
+        without_timeout=seen.without_timeout if may_be_starting else finding,
+    )
+
+
+def _after_absence(seen: SeenFinding, health: ClusterHealth, elapsed_s: float) -> SeenFinding:
+    """Return ``seen`` after an assessment that does not have the problem."""
+    return replace(
+        seen,
+        finding=seen.without_timeout or seen.finding,
+        seconds=seen.seconds + elapsed_s if seen.active else seen.seconds,
+        active=False,
+        cleared=seen.cleared or _shows_end_of(seen.finding, health),
+    )
 
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
     """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""
     down = {member.name for member in health.members if member.role is Role.DOWN}
-    unobserved = finding.member in down or all(member.role in (Role.DOWN, Role.UNKNOWN) for member in health.members)
-    unobserved |= any(other.kind is Problem.UNREACHABLE for other in health.findings)
-    kinds = (finding.kind, Problem.NO_QUORUM) if finding.kind is Problem.NO_LEADER else (finding.kind,)
-    return not (unobserved or any(other.kind in kinds and other.about == finding.about for other in health.findings))
+    no_member_observed = all(member.role in (Role.DOWN, Role.UNKNOWN) for member in health.members)
+    is_unreachable = any(other.kind is Problem.UNREACHABLE for other in health.findings)
+    if finding.member in down or no_member_observed or is_unreachable:
+        return False
+
+    # The problem may go on as another finding: with another severity, or as "no quorum" after "no leader".
+    continuing_kinds = [finding.kind]
+    if finding.kind is Problem.NO_LEADER:
+        continuing_kinds.append(Problem.NO_QUORUM)
+    return not any(other.kind in continuing_kinds and other.about == finding.about for other in health.findings)
 
 
 class HealthRecord:
@@ -59,19 +95,20 @@ class HealthRecord:
         self._seen: dict[tuple[object, ...], SeenFinding] = {}
 
     def add(self, health: ClusterHealth) -> None:
-        elapsed = max(0.0, health.at - self.latest.at) if self.latest is not None else 0.0
-        current = {finding.key: SeenFinding(finding, health.at) for finding in health.findings}
-        self._seen = {
-            key: replace(
-                _with_finding(seen, current[key].finding if key in current else None),
-                times=seen.times + 1 if key in current and not seen.active else seen.times,
-                seconds=seen.seconds + elapsed if seen.active else seen.seconds,
-                active=key in current,
-                last_at=health.at if key in current else seen.last_at,
-                cleared=key not in current and (seen.cleared or _shows_end_of(seen.finding, health)),
-            )
-            for key, seen in (current | self._seen).items()
-        }
+        """Record an assessment. The time since the previous one counts for the findings that were active then."""
+        elapsed_s = 0.0
+        if self.latest is not None:
+            elapsed_s = max(0.0, health.at - self.latest.at)
+
+        updated = {}  # a new dict, because a `copy` of this record shares the old one
+        current = {finding.key: finding for finding in health.findings}
+        for key, finding in current.items():
+            seen = self._seen.get(key) or SeenFinding(finding, first_at=health.at)
+            updated[key] = _after_presence(seen, finding, health.at, elapsed_s)
+        for key, seen in self._seen.items():
+            if key not in current:
+                updated[key] = _after_absence(seen, health, elapsed_s)
+        self._seen = updated
         self.latest = health
 
     def skip_to(self, at: float) -> None:
