@@ -1,4 +1,13 @@
-"""Register histories in Jepsen's form, as JSON Lines: an ``invoke``, then ``ok``, ``fail`` or ``info``."""
+"""Reads and writes register histories in Jepsen's form, as JSON Lines.
+
+An operation is two lines, or "events", of the same ``process`` (a client): an ``invoke``, and later its completion.
+That is ``ok``, ``fail`` (it had no effect) or ``info`` (its effect is unknown). ``f`` is the kind of operation:
+
+    {"process": 0, "type": "invoke", "f": "write", "value": 3}
+    {"process": 1, "type": "invoke", "f": "read", "value": null}
+    {"process": 0, "type": "ok", "f": "write", "value": 3}
+    {"process": 1, "type": "ok", "f": "read", "value": 3}
+"""
 
 from __future__ import annotations
 
@@ -47,8 +56,12 @@ class ParsedHistory:
         self.values = {"null": NO_VALUE}
         """The index of each JSON-encoded value, so that ``1``, ``true`` and ``"1"`` stay apart."""
         self._pending: dict[int | str, tuple[_Event, Operation]] = {}
+        """By process, the invoke that is not completed yet, and the operation as far as it is known."""
         self._latest_event_time = -inf
-        decode, number, size = msgspec.json.Decoder(_Event).decode, 0, 0
+
+        decode = msgspec.json.Decoder(_Event).decode
+        number = 0
+        size = 0
         try:
             for number, line in enumerate(lines, 1):
                 size += len(line)
@@ -62,6 +75,8 @@ class ParsedHistory:
             raise MalformedHistoryError(f"line {number}: {str(error)[:100]}; a line is {allowed}") from None
         except ValueError as error:
             raise MalformedHistoryError(f"line {number}: {error}") from None
+
+        # An operation that was never completed stays indeterminate, and lasts beyond the last line.
         for _, operation in self._pending.values():
             self._add_operation(operation, end=number + 1)
 
@@ -70,75 +85,124 @@ class ParsedHistory:
             if event.time < self._latest_event_time:
                 raise ValueError("its time is before that of an earlier line; lines must be in time order")
             self._latest_event_time = event.time
+
         pending = self._pending.pop(event.process, None)
         if event.type == "invoke":
             if pending is not None:
-                raise ValueError(f"the process has not completed its operation of line {pending[1].start}")
+                _, unfinished = pending
+                raise ValueError(f"the process has not completed its operation of line {unfinished.start}")
             self._pending[event.process] = event, self._operation_from_invoke(event, line)
             return
+
         if pending is None:
             raise ValueError(f"{event.type} without an invoke of the same process")
         invoke, operation = pending
-        ok, is_read = event.type == "ok", event.f == "read"
-        other_value = ok and not is_read and event.value not in (invoke.value, None, msgspec.UNSET)
-        if event.f != invoke.f or event.key not in (invoke.key, None) or other_value:
+        if not _completes(event, invoke):
             raise ValueError(f"f, key or value differ from the invoke in line {operation.start}")
-        value = self._value_index(event.value) if ok and is_read else operation.value
+        value = operation.value
+        if event.type == "ok" and event.f == "read":
+            value = self._value_index(event.value)
         self._add_operation(operation, end=line, outcome=_OUTCOME_BY_EVENT_TYPE[event.type], value=value)
 
     def _operation_from_invoke(self, event: _Event, line: int) -> Operation:
-        expected = value = NO_VALUE
+        expected = NO_VALUE
+        value = NO_VALUE
         if event.f == "cas":
             if not isinstance(event.value, list) or len(event.value) != 2:
                 raise ValueError("the value of a cas must be [expected, new]")
             expected, value = map(self._value_index, event.value)
         elif event.f == "write":
             value = self._value_index(event.value)
-        key, process = "" if event.key is None else _encode_json(event.key), f"process {event.process}"
         return Operation(
-            _KIND_BY_FUNCTION[event.f], "", key, value, line, line, process, WriteOutcome.UNKNOWN, revision=expected
+            kind=_KIND_BY_FUNCTION[event.f],
+            namespace="",
+            key="" if event.key is None else _encode_json(event.key),
+            value=value,
+            start=line,
+            end=line,
+            node=f"process {event.process}",
+            outcome=WriteOutcome.UNKNOWN,
+            revision=expected,
         )
 
     def _value_index(self, value: Any) -> int:
         if value is msgspec.UNSET:
             raise ValueError("the value is missing; an empty register is null")
-        whole = isinstance(value, float) and value.is_integer()
-        return self.values.setdefault(_encode_json(int(value) if whole else value), len(self.values))
+        if isinstance(value, float) and value.is_integer():
+            value = int(value)  # 1.0 is the same value as 1
+        return self.values.setdefault(_encode_json(value), len(self.values))
 
     def _add_operation(self, operation: Operation, **changes: Any) -> None:
         self.registers.setdefault(operation.key, []).append(msgspec.structs.replace(operation, **changes))
+
+
+def _completes(event: _Event, invoke: _Event) -> bool:
+    """Return whether the event fits the invoke. It may leave out the key and the value."""
+    if event.f != invoke.f or event.key not in (invoke.key, None):
+        return False
+    if event.type == "ok" and event.f != "read":
+        return event.value in (invoke.value, None, msgspec.UNSET)
+    return True
 
 
 def _encode_json(value: Any) -> str:
     return msgspec.json.encode(value, order="sorted").decode()
 
 
+class _ProcessNumbers:
+    """Hands out Jepsen's process numbers: the lowest that is idle, or else a new one."""
+
+    def __init__(self) -> None:
+        self._idle: list[int] = []
+        self._unused = count()
+
+    def take(self) -> int:
+        return heappop(self._idle) if self._idle else next(self._unused)
+
+    def release(self, process: int) -> None:
+        heappush(self._idle, process)
+
+
 def jepsen_lines(operations: Sequence[Operation]) -> Iterator[str]:
     """Yield register operations as JSON lines, with ``time`` in nanoseconds from the first invoke. A process has one
     operation at a time, and none after an ``info``, as Jepsen's checkers require."""
-    total = len(operations)
-    times = [
-        *(operation.start for operation in operations),
-        *(max(operation.start, operation.end) for operation in operations),
-    ]
-    origin, fresh, idle, busy = min(times, default=0.0), count(), list[int](), dict[int, int]()
-    for index, place in enumerate(sorted(range(2 * total), key=times.__getitem__)):
-        operation = operations[place % total]
-        if place < total:
-            kind, process = "invoke", heappop(idle) if idle else next(fresh)
-            busy[place] = process
+    # Events are numbered: first the invokes of all operations, then their completions in the same order.
+    event_times = [operation.start for operation in operations]
+    event_times += [max(operation.start, operation.end) for operation in operations]
+    events_by_time = sorted(range(len(event_times)), key=event_times.__getitem__)
+    origin = min(event_times, default=0.0)
+
+    processes = _ProcessNumbers()
+    process_by_operation: dict[int, int] = {}
+    for index, event_number in enumerate(events_by_time):
+        is_invoke = event_number < len(operations)
+        operation_number = event_number % len(operations)
+        operation = operations[operation_number]
+        if is_invoke:
+            event_type = "invoke"
+            process = processes.take()
+            process_by_operation[operation_number] = process
         else:
-            kind, process = _EVENT_TYPE_BY_OUTCOME.get(operation.outcome, "fail"), busy.pop(place - total)
-            if kind != "info":
-                heappush(idle, process)
-        value: object = None if operation.kind is Kind.REGISTER_READ and kind != "ok" else operation.value or None
+            event_type = _EVENT_TYPE_BY_OUTCOME.get(operation.outcome, "fail")
+            process = process_by_operation.pop(operation_number)
+            if event_type != "info":
+                processes.release(process)
         line = {
             "index": index,
             "process": process,
-            "type": kind,
+            "type": event_type,
             "f": JEPSEN_FUNCTION_BY_KIND[operation.kind],
-            "value": [operation.revision or None, value] if operation.kind is Kind.CAS else value,
+            "value": _event_value(operation, event_type),
             "key": f"{operation.namespace}/{operation.key}",
-            "time": round((times[place] - origin) * 1e9),
+            "time": round((event_times[event_number] - origin) * 1e9),
         }
         yield msgspec.json.encode(line).decode()
+
+
+def _event_value(operation: Operation, event_type: str) -> object:
+    """Return an event's ``value``. `NO_VALUE`, which is 0, becomes null."""
+    if operation.kind is Kind.REGISTER_READ and event_type != "ok":
+        return None
+    if operation.kind is Kind.CAS:
+        return [operation.revision or None, operation.value or None]
+    return operation.value or None

@@ -1,4 +1,13 @@
-"""The packed log of a run's operations: 47 bytes each. Older records are spilled to a temporary file."""
+"""The packed log of a run's operations: 47 bytes each. Older records are spilled to a temporary file.
+
+Each operation becomes one `RECORD` of fixed size, in which a number stands for its node and for its key's prefix.
+The log is divided into "parts": each namespace has one for the writes that the durability check reads back, and one
+for all other operations. A part is a list of "chunks" of records. Its last chunk is open, and in memory; when that
+is full, it moves to the `SpillFile`.
+
+Since records have a fixed size, the slice ``chunk[offset::RECORD.size]`` has one byte of each, such as its outcome.
+With such a "column", operations are counted and chunks are skipped without unpacking anything.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +29,8 @@ RECORD = Struct("<BBB6sHQddIq")
 """One operation, also as saved: kind, outcome, key prefix, key digits, node, value, start, end, client, revision."""
 MAX_SAVED_OPERATIONS = 1_400_000
 """The max number of operations in a saved history; they take 66 MB before compression."""
-_KIND_OFFSET, _OUTCOME_OFFSET = 0, 1
+_KIND_OFFSET = 0
+_OUTCOME_OFFSET = 1
 _CHUNK_BYTES = 1 << 18
 _LITERAL_KEY_PREFIX = 255
 """Most keys are packed as a prefix number and their last 12 hex digits. This prefix number marks any other key, whose
@@ -57,7 +67,8 @@ class SpillFile:
                 with tempfile.TemporaryFile() as file:
                     self._descriptor = os.dup(file.fileno())
                 weakref.finalize(self, os.close, self._descriptor)
-            offset, written = self._end, 0
+            offset = self._end
+            written = 0
             while written < len(block):
                 written += os.pwrite(self._descriptor, block[written:], offset + written)
             self._end = offset + written
@@ -72,6 +83,10 @@ class SpillFile:
 
 
 Chunks = list[bytes | bytearray | SpilledBlock]
+
+
+def _record_count(chunks: Chunks) -> int:
+    return sum(map(len, chunks)) // RECORD.size
 
 
 class OperationLog:
@@ -89,30 +104,46 @@ class OperationLog:
         self._spill = SpillFile()
 
     def extend(self, operations: Iterable[Operation]) -> None:
-        nodes, pack, pack_key, open_chunks = self.nodes, RECORD.pack, self._pack_key, self._open_chunks
-        for one in operations:
-            part = (one.kind in READ_BACK, one.namespace)
+        # This loop runs for every logged request, so the attributes are looked up only once.
+        nodes = self.nodes
+        pack = RECORD.pack
+        pack_key = self._pack_key
+        open_chunks = self._open_chunks
+        for operation in operations:
+            part = (operation.kind in READ_BACK, operation.namespace)
             chunk = open_chunks.get(part)
             if chunk is None or len(chunk) > _CHUNK_BYTES:
                 chunk = self._new_chunk(part)
-            prefix, digits = pack_key(one.key)
-            node = nodes.setdefault(one.node, len(nodes))
+            prefix, digits = pack_key(operation.key)
+            node = nodes.setdefault(operation.node, len(nodes))
             chunk += pack(
-                one.kind, one.outcome, prefix, digits, node, one.value, one.start, one.end, one.client, one.revision
+                operation.kind,
+                operation.outcome,
+                prefix,
+                digits,
+                node,
+                operation.value,
+                operation.start,
+                operation.end,
+                operation.client,
+                operation.revision,
             )
 
     def _new_chunk(self, part: tuple[bool, str]) -> bytearray:
+        """Spill the part's open chunk, if it has one, and open another."""
         chunks = self.parts.setdefault(part, [])
         if chunks:
             with suppress(OSError):  # on a full disk it stays in memory
                 chunks[-1] = self._spill.put(bytes(chunks[-1]))
-        chunk = self._open_chunks[part] = bytearray()
+        chunk = bytearray()
+        self._open_chunks[part] = chunk
         chunks.append(chunk)
         return chunk
 
     def _pack_key(self, key: str) -> tuple[int, bytes]:
         """Return the key's prefix number and six-byte digits field for a `RECORD`."""
-        head, tail = key[:-12], key[-12:]
+        head = key[:-12]
+        tail = key[-12:]
         try:
             digits = bytes.fromhex(tail)
         except ValueError:
@@ -127,12 +158,14 @@ class OperationLog:
         return _LITERAL_KEY_PREFIX, self.keys.setdefault(key, len(self.keys)).to_bytes(6, "little")
 
     def __len__(self) -> int:
-        return sum(len(chunk) for chunks in self.parts.values() for chunk in chunks) // RECORD.size
+        return sum(_record_count(chunks) for chunks in self.parts.values())
 
     def of_kinds(self, *kinds: Kind, namespace: str | None = None) -> Iterator[Operation]:
         """Yield the operations of these kinds, one namespace after another."""
         for part in tuple(self.parts):
-            if namespace in (None, part[1]) and any((kind in READ_BACK) == part[0] for kind in kinds):
+            is_read_back, part_namespace = part
+            may_have_kinds = any((kind in READ_BACK) == is_read_back for kind in kinds)
+            if may_have_kinds and namespace in (None, part_namespace):
                 yield from self._matching_operations(part, _KIND_OFFSET, bytes(kinds))
 
     # -- the writes that are read back
@@ -144,10 +177,10 @@ class OperationLog:
 
     def seeds(self) -> dict[str, dict[str, Operation]]:
         """Return the `Kind.SEED` operations by namespace and key. They are few, and not among the `writes`."""
-        found: dict[str, dict[str, Operation]] = {}
+        seeds: dict[str, dict[str, Operation]] = {}
         for seed in self.of_kinds(Kind.SEED):
-            found.setdefault(seed.namespace, {})[seed.key] = seed
-        return found
+            seeds.setdefault(seed.namespace, {})[seed.key] = seed
+        return seeds
 
     def writes(self, namespace: str, *outcomes: WriteOutcome) -> Iterator[Operation]:
         """Yield a namespace's writes that are read back, optionally only those with the given outcomes."""
@@ -155,7 +188,7 @@ class OperationLog:
 
     def read_back_write_count(self, namespace: str | None = None) -> int:
         """Return the number of writes that are read back, in one namespace or in all."""
-        return sum(map(len, self._read_back_chunks(namespace))) // RECORD.size
+        return _record_count(self._read_back_chunks(namespace))
 
     def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
         """Yield the outcomes of the writes that are read back, one byte per write, without unpacking the records."""
@@ -166,25 +199,41 @@ class OperationLog:
         counts = Counter[WriteOutcome]()
         for column in self.outcome_columns(namespace):
             counts.update({outcome: column.count(outcome) for outcome in _OUTCOMES})
-        ok, unknown = counts[WriteOutcome.ACKNOWLEDGED], counts[WriteOutcome.UNKNOWN]
-        return ok, counts.total() - ok - unknown, unknown
+        acknowledged = counts[WriteOutcome.ACKNOWLEDGED]
+        indeterminate = counts[WriteOutcome.UNKNOWN]
+        failed = counts.total() - acknowledged - indeterminate
+        return acknowledged, failed, indeterminate
 
     def _read_back_chunks(self, namespace: str | None) -> Chunks:
-        return [chunk for name in self.namespaces if namespace in (None, name) for chunk in self.parts[True, name]]
+        chunks: Chunks = []
+        for name in self.namespaces:
+            if namespace in (None, name):
+                chunks += self.parts[True, name]
+        return chunks
 
     def _matching_operations(self, part: tuple[bool, str], offset: int, byte_values: bytes) -> Iterator[Operation]:
         """Yield the part's operations whose byte at ``offset`` is in ``byte_values``, except those added meanwhile."""
-        sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]
-        nodes, prefixes, keys = tuple(self.nodes), tuple(self.prefixes), tuple(self.keys)
-        for chunk, size in sizes:
+        _, namespace = part
+        chunks_with_sizes = [(chunk, len(chunk)) for chunk in self.parts.get(part, ())]
+        # Numbers were given in the order of insertion, so a number is an index into these.
+        nodes = tuple(self.nodes)
+        prefixes = tuple(self.prefixes)
+        keys = tuple(self.keys)
+
+        for chunk, size in chunks_with_sizes:
             data = bytes(chunk)[:size]
             column = data[offset :: RECORD.size]
-            for record in RECORD.iter_unpack(data) if any(byte in column for byte in byte_values) else ():
-                if record[offset] in byte_values:
-                    kind, outcome, prefix, digits, node, value, start, end, client, revision = record
-                    if prefix == _LITERAL_KEY_PREFIX:
-                        key = keys[int.from_bytes(digits, "little")]
-                    else:
-                        key = prefixes[prefix] + digits.hex()
-                    kind, node, outcome = _KINDS[kind], nodes[node], _OUTCOMES[outcome]
-                    yield Operation(kind, part[1], key, value, start, end, node, outcome, None, client, revision)
+            if not any(byte in column for byte in byte_values):
+                continue
+            for record in RECORD.iter_unpack(data):
+                if record[offset] not in byte_values:
+                    continue
+                kind, outcome, prefix, digits, node, value, start, end, client, revision = record
+                if prefix == _LITERAL_KEY_PREFIX:
+                    key = keys[int.from_bytes(digits, "little")]
+                else:
+                    key = prefixes[prefix] + digits.hex()
+                kind = _KINDS[kind]
+                node = nodes[node]
+                outcome = _OUTCOMES[outcome]
+                yield Operation(kind, namespace, key, value, start, end, node, outcome, None, client, revision)

@@ -2,6 +2,17 @@
 
 General HTTP/2 libraries cost more CPU time per call than etcd's JSON gateway saves. This one needs no stream table, and
 turns HPACK's dynamic table off in both directions, so that header blocks repeat and are coded only once.
+
+Everything on a connection is a frame: a header of 9 bytes, and a payload. Each call is a "stream", whose ID is the
+next odd number. Stream 0 is for frames about the whole connection, such as SETTINGS and PING. One call is:
+
+    client   HEADERS (the method's path), DATA (the request message; flag END_STREAM)
+    server   HEADERS (HTTP status 200), DATA (response messages), HEADERS (the "trailers": gRPC status; END_STREAM)
+
+Flow control: a sender may send only as many bytes of DATA as its two "windows" allow, that of the connection and
+that of the stream. The receiver widens them with WINDOW_UPDATE frames. What does not fit waits in ``_unsent``.
+
+`Channel.start` and `Channel.receive` run for every request, so they are not split into further calls.
 """
 
 from __future__ import annotations
@@ -25,14 +36,38 @@ LAST_STREAM_ID: Final = 2**31 - 1
 RECEIVE_WINDOW: Final = 2**30
 """The HTTP/2 receive window in bytes. It is so large that only TCP slows a server down."""
 
-_DATA, _HEADERS, _PRIORITY, _RST_STREAM, _SETTINGS, _PUSH_PROMISE, _PING, _GOAWAY, _WINDOW_UPDATE, _CONTINUATION = (
-    range(10)
-)
-_END_STREAM, _ACK, _END_HEADERS, _PADDED, _HAS_PRIORITY = 0x1, 0x1, 0x4, 0x8, 0x20
-_HEADER_TABLE_SIZE, _ENABLE_PUSH, _INITIAL_WINDOW_SIZE, _MAX_FRAME_SIZE = 1, 2, 4, 5
-_REFUSED_STREAM: Final = 7
+# frame types
+_DATA: Final = 0
+_HEADERS: Final = 1
+_PRIORITY: Final = 2
+_RST_STREAM: Final = 3
+_SETTINGS: Final = 4
+_PUSH_PROMISE: Final = 5
+_PING: Final = 6
+_GOAWAY: Final = 7
+_WINDOW_UPDATE: Final = 8
+_CONTINUATION: Final = 9
+
+# flags, whose meaning depends on the frame's type
+_END_STREAM: Final = 0x1
+_ACK: Final = 0x1
+_END_HEADERS: Final = 0x4
+_PADDED: Final = 0x8
+_HAS_PRIORITY: Final = 0x20
+
+# settings
+_HEADER_TABLE_SIZE: Final = 1
+_ENABLE_PUSH: Final = 2
 _MAX_CONCURRENT_STREAMS: Final = 3
-_DEFAULT_WINDOW, _DEFAULT_FRAME_BYTES, _UINT31_MAX = 65_535, 16_384, 2**31 - 1
+_INITIAL_WINDOW_SIZE: Final = 4
+_MAX_FRAME_SIZE: Final = 5
+
+_REFUSED_STREAM: Final = 7
+"""The error code of RST_STREAM by which a server says that it has not processed the call."""
+_DEFAULT_WINDOW: Final = 65_535
+_DEFAULT_FRAME_BYTES: Final = 16_384
+_UINT31_MAX: Final = 2**31 - 1
+"""Masks off the reserved top bit of a stream ID or a window increment."""
 _FIXED_LENGTHS: Final = {_PRIORITY: 5, _RST_STREAM: 4, _PING: 8, _WINDOW_UPDATE: 4}
 _FRAME: Final = Struct(">IBI")
 """The frame header: a 24-bit length and an 8-bit type in one word, then the flags and the stream ID."""
@@ -58,22 +93,30 @@ _UNKNOWN_STATUS_CODE: Final = 2
 
 def request_headers(secure: bool, authority: str, path: str, metadata: Iterable[tuple[str, str]] = ()) -> bytes:
     """Encode a call's header block, valid on any connection. hpack's encoder is avoided: it logs the token."""
-    fields = (
-        *((":method", "POST"), (":scheme", "https" if secure else "http"), (":path", path), (":authority", authority)),
-        *(("content-type", "application/grpc"), ("te", "trailers"), *metadata),
-    )
-    # table size 0, then literals that are never indexed (RFC 7541, 6.3 and 6.2.3)
-    block = b"\x20" + b"".join(
-        b"\x10" + _encode_hpack_string(name) + _encode_hpack_string(value) for name, value in fields
-    )
+    fields = [
+        (":method", "POST"),
+        (":scheme", "https" if secure else "http"),
+        (":path", path),
+        (":authority", authority),
+        ("content-type", "application/grpc"),
+        ("te", "trailers"),
+    ]
+    fields += metadata
+    block = b"\x20"  # sets the table's size to 0 (RFC 7541, 6.3)
+    for name, value in fields:
+        # a literal that is never indexed (6.2.3)
+        block += b"\x10" + _encode_hpack_string(name) + _encode_hpack_string(value)
     if len(block) > _DEFAULT_FRAME_BYTES:
         raise ValueError("more than 16 KB of request headers")
     return block
 
 
 def _encode_hpack_string(text: str) -> bytes:
+    """Return the text behind its length (RFC 7541, 5.1). A length below 127 is one byte. Any other is the byte 127,
+    and then the rest in groups of 7 bits, lowest first, with the top bit set in all but the last."""
     data = text.encode("ascii")
-    length, rest = bytearray((min(len(data), 127),)), len(data) - 127
+    length = bytearray((min(len(data), 127),))
+    rest = len(data) - 127
     while rest >= 128:
         length.append(rest & 127 | 128)
         rest >>= 7
@@ -92,20 +135,25 @@ class _Headers(NamedTuple):
 @lru_cache(maxsize=64)
 def _decode_headers(block: bytes) -> _Headers:
     decoder = hpack.Decoder(MAX_HEADER_BYTES)
-    decoder.header_table_size = decoder.max_allowed_table_size = 0
+    decoder.header_table_size = 0
+    decoder.max_allowed_table_size = 0
     try:
         fields = {bytes(name): bytes(value) for name, value in decoder.decode(block, raw=True)}
     except (hpack.HPACKError, ValueError):
         raise MalformedError("headers that can't be decoded") from None
-    http_status, code = _parse_status_code(fields.pop(b":status", None)), _parse_status_code(fields.get(b"grpc-status"))
+    http_status = _parse_status_code(fields.pop(b":status", None))
+    code = _parse_status_code(fields.get(b"grpc-status"))
     status = None if code is None else GrpcStatus(code, unquote(fields.get(b"grpc-message", b"")))
-    return _Headers(fields, http_status, fields.get(b"content-type", b"").startswith(b"application/grpc"), status)
+    is_grpc = fields.get(b"content-type", b"").startswith(b"application/grpc")
+    return _Headers(fields, http_status, is_grpc, status)
 
 
 def _parse_status_code(text: bytes | None) -> int | None:
-    if text is not None and not (text.isdigit() and len(text) <= 3):
+    if text is None:
+        return None
+    if not text.isdigit() or len(text) > 3:
         raise MalformedError("a status that is not a number")
-    return None if text is None else int(text)
+    return int(text)
 
 
 def _frame(kind: int, flags: int, stream: int, payload: bytes | memoryview = b"") -> bytes:
@@ -113,6 +161,7 @@ def _frame(kind: int, flags: int, stream: int, payload: bytes | memoryview = b""
 
 
 def _unpadded(payload: bytes) -> bytes:
+    """Strip the first byte, which is the length of the padding, and that padding from the end."""
     if not payload or payload[0] >= len(payload):
         raise MalformedError("more padding than payload")
     return payload[1 : len(payload) - payload[0]]
@@ -138,12 +187,20 @@ class Channel:
         self._partial_frame = b""
         self._stream_id = -1
         self._closing = False
+        """Whether the connection must not get another call."""
         self._unsent: bytes | memoryview = b""
-        self._final_data_frame_flags = _END_STREAM
-        self._initial_window = self._connection_window = self._stream_window = _DEFAULT_WINDOW
+        self._final_data_frame_flags: int = _END_STREAM
+        """The flags of the request's last DATA frame: none if the call is kept open."""
+        self._initial_window = _DEFAULT_WINDOW
+        self._connection_window = _DEFAULT_WINDOW
+        self._stream_window = _DEFAULT_WINDOW
+        """How many more bytes we may send. The stream's window begins anew with each call, at the initial one."""
         self._max_frame_bytes = _DEFAULT_FRAME_BYTES
-        self._connection_bytes_received = self._stream_bytes_received = 0
+        self._connection_bytes_received = 0
+        self._stream_bytes_received = 0
+        """The bytes of DATA since we last widened the server's windows."""
         self._incomplete_header_block: tuple[int, int, bytes] | None = None
+        """The flags, stream and bytes so far of a header block that goes on in a CONTINUATION frame."""
         self._frames_without_progress = 0
         self._delayed_ping_ack = b""
 
@@ -168,39 +225,54 @@ class Channel:
         """
         if not self.reusable:
             raise NotProcessedError("the connection takes no more calls")
-        stream = self._stream_id = self._stream_id + 2
-        self.status, self.headers, self._final_data_frame_flags = None, {}, 0 if keep_open else _END_STREAM
+        stream = self._stream_id + 2
+        self._stream_id = stream
+        self.status = None
+        self.headers = {}
         self.body.clear()
-        self._stream_window, self._stream_bytes_received, self._frames_without_progress = self._initial_window, 0, 0
+        self._final_data_frame_flags = 0 if keep_open else _END_STREAM
+        self._stream_window = self._initial_window
+        self._stream_bytes_received = 0
+        self._frames_without_progress = 0
+
         out = _frame(_HEADERS, _END_HEADERS, stream, headers)
-        if stream % (2 * _CALLS_PER_BANDWIDTH_PING) == 1:
-            out, self._delayed_ping_ack = self._delayed_ping_ack + out, b""
+        if stream % (2 * _CALLS_PER_BANDWIDTH_PING) == 1:  # stream IDs go up by 2
+            out = self._delayed_ping_ack + out
+            self._delayed_ping_ack = b""
+
         data = MESSAGE_PREFIX.pack(0, len(message)) + message
         size = len(data)
         if size <= self._max_frame_bytes and size <= self._connection_window and size <= self._stream_window:
             self._connection_window -= size
             self._stream_window -= size
             return out + _frame(_DATA, self._final_data_frame_flags, stream, data)
+
+        # The message needs several frames. Acknowledge the ping now: its estimate lets the server widen its windows.
         self._unsent = memoryview(data)
-        out, self._delayed_ping_ack = (
-            self._delayed_ping_ack + out,
-            b"",
-        )  # the estimate lets the server widen its windows
+        out = self._delayed_ping_ack + out
+        self._delayed_ping_ack = b""
         return out + self._next_data_frames()
 
     def finish(self) -> bytes:
         """Half-close a call that was kept open, and ignore the rest of its response."""
-        self.status, self._final_data_frame_flags = self.status or _OK, _END_STREAM
+        self.status = self.status or _OK
+        self._final_data_frame_flags = _END_STREAM
         return _frame(_DATA, _END_STREAM, self._stream_id)
 
     def _next_data_frames(self) -> bytes:
+        """Return DATA frames with as much of the unsent request as the windows allow."""
         frames = []
-        while (size := min(len(self._unsent), self._max_frame_bytes, self._connection_window, self._stream_window)) > 0:
-            piece, self._unsent = self._unsent[:size], self._unsent[size:]
+        while True:
+            size = min(len(self._unsent), self._max_frame_bytes, self._connection_window, self._stream_window)
+            if size <= 0:
+                break
+            piece = self._unsent[:size]
+            self._unsent = self._unsent[size:]
             self._connection_window -= size
             self._stream_window -= size
             self._frames_without_progress = 0
-            frames.append(_frame(_DATA, 0 if self._unsent else self._final_data_frame_flags, self._stream_id, piece))
+            flags = 0 if self._unsent else self._final_data_frame_flags
+            frames.append(_frame(_DATA, flags, self._stream_id, piece))
         return b"".join(frames)
 
     def take_message(self) -> bytes | None:
@@ -223,11 +295,14 @@ class Channel:
         """Process bytes from the server; empty ``data`` means that the server closed the connection."""
         if not data:
             raise InterruptedCallError("connection closed")
-        data, at, out = self._partial_frame + data, 0, b""
+        data = self._partial_frame + data
         size = len(data)
-        while size - at >= 9:
-            word, flags, stream = _FRAME.unpack_from(data, at)
-            length, kind = word >> 8, word & 255
+        at = 0
+        out = b""
+        while size - at >= 9:  # a whole frame header
+            length_and_kind, flags, stream = _FRAME.unpack_from(data, at)
+            length = length_and_kind >> 8
+            kind = length_and_kind & 255
             if not self.ready and (kind != _SETTINGS or flags & _ACK):
                 raise MalformedError("not HTTP/2")
             if length > _DEFAULT_FRAME_BYTES:
@@ -235,24 +310,33 @@ class Channel:
             end = at + 9 + length
             if end > size:
                 break
-            payload, at = data[at + 9 : end], end
+            payload = data[at + 9 : end]
+            at = end
+
             stream &= _UINT31_MAX
             self._frames_without_progress += 1
             if self._incomplete_header_block is not None:
                 self._on_continuation(kind, flags, stream, payload)
             elif kind == _HEADERS:
-                payload = _unpadded(payload) if flags & _PADDED else payload
-                self._on_headers(flags, stream, payload[5:] if flags & _HAS_PRIORITY else payload)
+                if flags & _PADDED:
+                    payload = _unpadded(payload)
+                if flags & _HAS_PRIORITY:
+                    payload = payload[5:]
+                self._on_headers(flags, stream, payload)
             elif kind == _DATA:
                 out += self._on_data(flags, stream, payload)
             else:
                 out += self._on_control(kind, flags, stream, payload)
+
         if self._frames_without_progress > MAX_CONTROL_FRAMES:
             raise TooLargeError("frames without end")
         self._partial_frame = data[at:]
-        return out + self._next_data_frames() if self._unsent else out
+        if self._unsent:  # the server may have widened its windows
+            out += self._next_data_frames()
+        return out
 
     def _is_current_stream(self, stream: int) -> bool:
+        """Return whether the stream is that of the call in progress, and not of one that has ended."""
         if stream == self._stream_id:
             return self.status is None
         if stream > self._stream_id or not stream & 1:
@@ -261,14 +345,17 @@ class Channel:
 
     def _on_continuation(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
         assert self._incomplete_header_block is not None
-        (first_flags, first_stream, block), self._incomplete_header_block = self._incomplete_header_block, None
+        first_flags, first_stream, block = self._incomplete_header_block
+        self._incomplete_header_block = None
         if kind != _CONTINUATION or stream != first_stream:
             raise MalformedError("an interrupted header block")
         if len(block) + len(payload) > MAX_HEADER_BYTES:
             raise TooLargeError(f"more than {MAX_HEADER_BYTES // 1024} KB of headers")
-        self._on_headers(first_flags | flags & _END_HEADERS, stream, block + payload)
+        self._on_headers(first_flags | (flags & _END_HEADERS), stream, block + payload)
 
     def _on_headers(self, flags: int, stream: int, block: bytes) -> None:
+        """Take a call's first header block as the response's headers, and the one that ends the stream as its
+        trailers. A response without messages may have one block that is both."""
         if not flags & _END_HEADERS:
             self._incomplete_header_block = flags, stream, block
             return
@@ -277,7 +364,9 @@ class Channel:
         fields, http_status, is_grpc, status = _decode_headers(block)
         if not self.headers:
             if http_status is not None and http_status >= 300:
-                self.status, self._closing, self._unsent = GrpcStatus(_UNKNOWN_STATUS_CODE, "", http_status), True, b""
+                self.status = GrpcStatus(_UNKNOWN_STATUS_CODE, "", http_status)
+                self._closing = True
+                self._unsent = b""
                 return
             if http_status != 200 or not is_grpc:
                 raise MalformedError("a response that is not gRPC")
@@ -290,9 +379,11 @@ class Channel:
             if self._unsent:
                 if not status.code:
                     raise MalformedError("success before the request was complete")
-                self._closing, self._unsent = True, b""
+                self._closing = True
+                self._unsent = b""
             self.status = status
-            self._closing |= not self._final_data_frame_flags  # or our half of the stream would stay open
+            if not self._final_data_frame_flags:  # the call was kept open, so our half of its stream still is
+                self._closing = True
 
     def _on_data(self, flags: int, stream: int, payload: bytes) -> bytes:
         self._connection_bytes_received += len(payload)
@@ -300,8 +391,10 @@ class Channel:
             if not self.headers:
                 raise MalformedError("data before the headers")
             self._stream_bytes_received += len(payload)
-            if data := _unpadded(payload) if flags & _PADDED else payload:
-                self.body += data
+            if flags & _PADDED:
+                payload = _unpadded(payload)
+            if payload:
+                self.body += payload
                 self._frames_without_progress = 0
             if len(self.body) > self._max_body_bytes:
                 raise TooLargeError(f"a response of more than {self._max_body_bytes:,} bytes")
@@ -309,10 +402,13 @@ class Channel:
                 raise InterruptedCallError("the call ended without a status")
         if self._connection_bytes_received < RECEIVE_WINDOW // 2:
             return b""
+
+        # The server has used half of its window: give those bytes back.
         out = _frame(_WINDOW_UPDATE, 0, 0, self._connection_bytes_received.to_bytes(4))
         if self._stream_bytes_received:
             out += _frame(_WINDOW_UPDATE, 0, self._stream_id, self._stream_bytes_received.to_bytes(4))
-        self._connection_bytes_received = self._stream_bytes_received = 0
+        self._connection_bytes_received = 0
+        self._stream_bytes_received = 0
         return out
 
     def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
@@ -338,7 +434,8 @@ class Channel:
             raise InterruptedCallError("stream reset")
         elif kind == _GOAWAY:
             self._closing = True
-            if self.status is None and not self.headers and self._stream_id > int.from_bytes(payload[:4]) & _UINT31_MAX:
+            last_processed_stream = int.from_bytes(payload[:4]) & _UINT31_MAX
+            if self.status is None and not self.headers and self._stream_id > last_processed_stream:
                 raise NotProcessedError("the server is closing the connection")
         return b""
 

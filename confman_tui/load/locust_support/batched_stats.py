@@ -1,4 +1,9 @@
-"""Locust's request statistics, counted in batches, which takes far fewer instructions per request."""
+"""Locust's request statistics, counted in batches, which takes far fewer instructions per request.
+
+Locust updates two `StatsEntry` objects for each request: that of its name, and the total. Here a request is only
+appended to a list. When the batch ends, or someone reads the statistics, each name's requests become one entry, which
+is merged into both.
+"""
 
 from __future__ import annotations
 
@@ -17,35 +22,58 @@ class BatchedStats(RequestStats):
 
     def __init__(self, use_response_times_cache: bool = True) -> None:
         self._batch = defaultdict[tuple[str, str], list[Any]](list)
-        """The response time, content length and end time of one request after another, by name and method."""
-        self._batch_begins = self._batch_ends = 0.0
-        self._counted: dict[str, Any] = {}
-        super().__init__(use_response_times_cache)
+        """By name and method, a flat list with three values for each request: response time, content length, end."""
+        self._batch_begins = 0.0
+        self._batch_ends = 0.0
+        super().__init__(use_response_times_cache)  # sets `total` and `entries`
 
     def log_request(self, method: str, name: str, response_time: float | None, content_length: int) -> None:
         at = time.time()
+        # Locust counts requests by the second of the system's clock, so a batch ends with that second, and also when
+        # the clock is set back.
         if not self._batch_begins <= at < self._batch_ends:
             self._count_batch()
-            # Locust counts requests by the second of the system's clock, which can also be set back
-            self._batch_begins, self._batch_ends = at, min(at + _MAX_BATCH_S, int(at) + 1)
-        self._batch[name, method] += response_time, content_length, at
+            self._batch_begins = at
+            self._batch_ends = min(at + _MAX_BATCH_S, int(at) + 1)
+        self._batch[name, method] += (response_time, content_length, at)
 
-    def _count_batch(self) -> dict[str, Any]:
+    @property
+    def total(self) -> Any:
+        self._count_batch()
+        return self._total
+
+    @total.setter
+    def total(self, total: Any) -> None:
+        self._count_batch()
+        self._total = total
+
+    @property
+    def entries(self) -> Any:
+        self._count_batch()
+        return self._entries
+
+    @entries.setter
+    def entries(self, entries: Any) -> None:
+        self._count_batch()
+        self._entries = entries
+
+    def _count_batch(self) -> None:
         while self._batch:
-            key, values = self._batch.popitem()
-            part, times = StatsEntry(self, *key), [one for one in values[::3] if one is not None]
-            part.num_requests = part.num_reqs_per_sec[int(self._batch_begins)] = len(values) // 3
-            part.num_none_requests = part.num_requests - len(times)
-            part.total_response_time, part.total_content_length = sum(times), sum(values[1::3])
-            part.min_response_time, part.max_response_time = min(times, default=None), max(times, default=0)
-            part.response_times = Counter(map(bucket_response_time, times))
-            part.last_request_timestamp = values[-1]
-            self._counted["total"].extend(part)
-            self._counted["entries"][key].extend(part)
-        return self._counted
+            (name, method), values = self._batch.popitem()
+            request_count = len(values) // 3
+            response_times = [response_time for response_time in values[0::3] if response_time is not None]
+            content_lengths = values[1::3]
 
-    @staticmethod
-    def _after_counting(name: str) -> Any:
-        return property(lambda self: self._count_batch()[name], lambda self, to: self._count_batch().update({name: to}))
+            entry = StatsEntry(self, name, method)
+            entry.num_requests = request_count
+            entry.num_reqs_per_sec[int(self._batch_begins)] = request_count
+            entry.num_none_requests = request_count - len(response_times)
+            entry.total_response_time = sum(response_times)
+            entry.total_content_length = sum(content_lengths)
+            entry.min_response_time = min(response_times, default=None)
+            entry.max_response_time = max(response_times, default=0)
+            entry.response_times = Counter(map(bucket_response_time, response_times))
+            entry.last_request_timestamp = values[-1]
 
-    total, entries = _after_counting("total"), _after_counting("entries")
+            self._total.extend(entry)
+            self._entries[name, method].extend(entry)

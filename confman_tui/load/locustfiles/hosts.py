@@ -1,4 +1,8 @@
-"""Tells which of a locustfile's ``host`` values mean the cluster, and replaces their address with a node's."""
+"""Tells which of a locustfile's ``host`` values mean the cluster, and replaces their address with a node's.
+
+Each user class of a locustfile has a ``host``. We normally point it at a node: ``http://old:2379/v3`` becomes
+``http://127.0.0.1:6100/v3``. But a file may also have classes for another service, and those keep their host.
+"""
 
 from __future__ import annotations
 
@@ -10,17 +14,21 @@ from urllib.parse import urlsplit
 _URL = re.compile(r"(?P<scheme>[A-Za-z][\w+.-]*)://(?P<credentials>[^/?#]*@)?[^/?#]*(?P<rest>.*)", re.DOTALL)
 _CREDENTIALS = re.compile(r"(?<=://)[^/]*@")
 _ADDRESS = re.compile(r"([\w.-]+|\[[\w:.]+\]):\d+")
+_DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
 def on_node(host: str, node: str, *, is_url: bool = False) -> str:
     """Return ``host`` with the address of ``node``, a base URL. Its credentials and base path are kept. So are a scheme
     other than HTTP and the bare form ``name:port``, unless ``is_url`` says that an HTTP client needs the result."""
-    scheme, _, address = node.partition("://")
+    node_scheme, _, node_address = node.partition("://")
     if url := _URL.fullmatch(host):
-        if not (is_url or url["scheme"].lower() in ("http", "https")):
-            scheme = url["scheme"]
-        return f"{scheme}://{url['credentials'] or ''}{address}{url['rest']}"
-    return address if _ADDRESS.fullmatch(host) and not is_url else node
+        is_http = is_url or url["scheme"].lower() in ("http", "https")
+        scheme = node_scheme if is_http else url["scheme"]
+        credentials = url["credentials"] or ""
+        return f"{scheme}://{credentials}{node_address}{url['rest']}"
+    if _ADDRESS.fullmatch(host) and not is_url:
+        return node_address
+    return node
 
 
 def without_credentials(host: str) -> str:
@@ -41,27 +49,51 @@ def address_of(host: object) -> Address | None:
         return None
     try:
         url = urlsplit(host if "://" in host else f"//{host}")
-        name, port = url.hostname, url.port or {"http": 80, "https": 443}.get(url.scheme)
+        name = url.hostname
+        port = url.port or _DEFAULT_PORTS.get(url.scheme)
     except ValueError:
         return None
-    return Address("127.0.0.1" if name in ("localhost", "::1") else name, port) if name else None
+    if not name:
+        return None
+    if name in ("localhost", "::1"):
+        name = "127.0.0.1"
+    return Address(name, port)
 
 
 def other_services(
     hosts: Mapping[str, object], nodes: Iterable[str], usual_ports: Collection[int]
 ) -> tuple[set[str], list[str]]:
-    """Given each user class's host, return the classes that keep theirs, and remarks for the user.
+    """Given each user class's host by class name, return the classes that keep theirs, and remarks for the user.
 
-    A host means the cluster if it is a node or has one of the system's usual ports. The others keep their address only
-    beside such a one: a file that was written for another cluster must not send its load there."""
-    addresses, known = {name: address_of(host) for name, host in hosts.items()}, set(map(address_of, nodes))
-    foreign = {name: one for name, one in sorted(addresses.items()) if one is not None and one not in known}
-    names_cluster = any(one is not None and (one in known or one.port in usual_ports) for one in addresses.values())
-    kept = {name: one for name, one in foreign.items() if names_cluster and one.port not in usual_ports}
-    remarks = [f"{name} sends to its own host {one}, which is not a node of the cluster" for name, one in kept.items()]
-    moved = [f"{name} ({one})" for name, one in foreign.items() if name not in kept]
-    if moved and len({one for name, one in addresses.items() if name not in kept}) > 1:
+    A host means the cluster if it is a node or has one of the system's usual ports. Any other host is kept only if
+    some class does mean the cluster. If none does, the file may have been written for another cluster, and must not
+    send its load there.
+    """
+    node_addresses = {address_of(node) for node in nodes}
+    addresses = {class_name: address_of(host) for class_name, host in hosts.items()}
+
+    def means_cluster(address: Address) -> bool:
+        return address in node_addresses or address.port in usual_ports
+
+    some_class_means_cluster = any(means_cluster(address) for address in addresses.values() if address is not None)
+
+    kept = set()
+    remarks = []
+    redirected = []
+    for class_name, address in sorted(addresses.items()):
+        if address is None or address in node_addresses:
+            continue
+        if some_class_means_cluster and not means_cluster(address):
+            kept.add(class_name)
+            remarks.append(f"{class_name} sends to its own host {address}, which is not a node of the cluster")
+        else:
+            redirected.append(f"{class_name} ({address})")
+
+    # It is worth a remark only if classes with different hosts now all send to the cluster.
+    replaced_addresses = {address for class_name, address in addresses.items() if class_name not in kept}
+    if redirected and len(replaced_addresses) > 1:
+        classes = ", ".join(redirected)
         remarks.append(
-            f"the requests of {', '.join(moved)} go to the cluster; a class keeps its host if another one's is a node"
+            f"the requests of {classes} go to the cluster; a class keeps its host if another one's is a node"
         )
-    return set(kept), remarks
+    return kept, remarks

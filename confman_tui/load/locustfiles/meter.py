@@ -1,5 +1,13 @@
-"""Counts the requests of a locustfile's users, in a worker, with limits on distinct names and texts. Locust's own
-statistics, which have no such limits, are left alone and not batched: the file may read them at any time."""
+"""Counts the requests of a locustfile's users, in a worker.
+
+All we learn about such a request is in Locust's request event, which the file may fire itself with any values. From
+it, `Meter.on_request` works out the node, whether it was a read, its latency, and the cause of a failure. Distinct
+request names and error texts are limited. Locust's own statistics, which have no such limits, are left alone and not
+batched: the file may read them at any time.
+
+A request's node is a base URL of the cluster, or `UNKNOWN_NODE` if its URL leads elsewhere, or `NO_NODE` if it has no
+URL, as with a client for another protocol.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +41,8 @@ from confman_tui.settings.values import MAX_USERS
 from confman_tui.systems.interface import HttpRequest, Refusal, System
 from confman_tui.systems.request_kinds import READ_TYPES, WRITE_TYPES, IsRead
 
-MAX_NAMES, MAX_ERROR_TEXTS = 50, 40
+MAX_NAMES = 50
+MAX_ERROR_TEXTS = 40
 """Limits on distinct request names and error texts."""
 OTHER = "(other)"
 """Replaces the request names and error texts beyond the limits above."""
@@ -52,7 +61,7 @@ class Meter:
     """Always None: a locustfile's users set their own pace, so there is no fixed-rate schedule."""
 
     def __init__(self, is_read: IsRead, system: System | None = None) -> None:
-        """``is_read`` is the test for reads of the ``system``, which also knows its refusals."""
+        """``is_read`` tells whether a request is a read. ``system`` tells whether an error response is a refusal."""
         self.recorder = Recorder(now())
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
@@ -67,6 +76,7 @@ class Meter:
         """The first request type that was counted as a write only because nothing is known about it."""
         self.last_request_at = -inf
         self._first_user_at: float | None = None
+        """When the first user started, which ends the start-up; -inf if requests came even before that."""
         self.unreported_stats: Any = BatchedStats(use_response_times_cache=False)
         """The requests since the last `close_second` in Locust's format, for the CSV files."""
         self._is_read = is_read
@@ -75,6 +85,7 @@ class Meter:
         """Each node's short name for error texts, by its base URL."""
         self._node_by_address: dict[str, str] = {}
         self._stats_rows: dict[tuple[str, str], tuple[str, str, str, bool]] = {}
+        """The result of `_new_stats_row` for each request type and name that was seen."""
         self._error_texts: set[str] = set()
 
     def set_nodes(self, targets: Targets) -> None:
@@ -107,9 +118,11 @@ class Meter:
         self.stalls.on_user_stopped(number, now())
 
     def node_in_flight(self, user: int) -> str | None:
+        """Return the node of the user's latest HTTP request; None if it had none, or that went to no node."""
         base_url, url = map(str, self._destinations.get(user, ("", "")))
         absolute = url if url.startswith(("http://", "https://")) else base_url
-        return self._node_by_address.get("/".join(absolute.split("/")[:3]))
+        origin = "/".join(absolute.split("/")[:3])  # scheme://host:port
+        return self._node_by_address.get(origin)
 
     def sanitize(self, text: object, max_length: int = 200) -> str:
         """Return text from the locustfile as one printable line of limited length, with secrets hidden."""
@@ -123,7 +136,8 @@ class Meter:
         def timed_request(*arguments: Any, **keywords: Any) -> Any:
             url = arguments[1] if len(arguments) > 1 else keywords.get("url")
             self._destinations[user_number] = (session.base_url, url)
-            self.in_flight[user_number] = at = now()
+            at = now()
+            self.in_flight[user_number] = at
             self.stalls.on_request_sent(user_number, at)
             try:
                 return request(*arguments, **keywords)
@@ -148,28 +162,46 @@ class Meter:
         start_time: Any = None,
         **_: Any,
     ) -> None:
-        """Count a request. The unused keywords of Locust's clients are named because that is faster than ``**``."""
+        """Count a request. This runs for each one, so its steps are not functions of their own, and the unused keywords
+        of Locust's clients are named because that is faster than ``**``."""
         row = self._stats_rows.get((request_type, name)) or self._new_stats_row(request_type, name)
         method, shown_name, label, has_read_type = row
+
+        # Which node did it go to?
         url = str(url)
         path_at = url.find("/", url.find("//") + 2)
         origin = url if path_at < 0 else url[:path_at]
-        node = self._node_by_address.get(origin) or (UNKNOWN_NODE if url.partition("/")[0][-1:] == ":" else NO_NODE)
-        reads = has_read_type or self._system_reads(
-            request_type, name if node is NO_NODE else url[len(origin) :] or "/", response
-        )
+        node = self._node_by_address.get(origin)
+        if not node:
+            has_scheme = url.partition("/")[0][-1:] == ":"
+            node = UNKNOWN_NODE if has_scheme else NO_NODE
+
+        # Was it a read?
+        if has_read_type:
+            is_read = True
+        elif node is NO_NODE:
+            is_read = self._system_reads(request_type, name, response)
+        else:
+            is_read = self._system_reads(request_type, url[len(origin) :] or "/", response)
+
+        # How long did it take, and did it fail?
         if type(response_time) is not float or type(response_length) is not int:
             response_time = _plain_number(response_time)
             response_length = int(_plain_number(response_length) or 0)
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
         failure = self._classify_failure(exception, response, node, url) if exception else None
-        at = self.last_request_at = now()
+        at = now()
+        self.last_request_at = at
         sent_at = at - (took_ms or 0.0) / 1000
-        self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, None, node, None, None, label, sent_at)
+
+        self.recorder.on_request("GET" if is_read else "PUT", took_ms, failure, None, node, None, None, label, sent_at)
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length)
         if failure is not None:
             self.unreported_stats.log_error(method, shown_name, failure.text)
-        if (number := self.user_numbers.get(getcurrent())) is None:
+
+        # Stalls are measured for each user. A request of another greenlet, such as a listener's, has none.
+        number = self.user_numbers.get(getcurrent())
+        if number is None:
             return
         self.stalls.on_request_sent(number, sent_at)
         if failure is None:
@@ -181,12 +213,16 @@ class Meter:
 
     def _system_reads(self, request_type: Any, path: Any, response: Any) -> bool:
         """Return whether the system knows the request as a read. Without a URL, ``path`` is the request's name."""
-        method, body = str(request_type).upper(), getattr(getattr(response, "request", None), "body", None)
-        body = body.encode(errors="replace") if isinstance(body, str) else body
-        if self._is_read(HttpRequest(method, str(path), body if isinstance(body, bytes) else None)):
+        method = str(request_type).upper()
+        body = getattr(getattr(response, "request", None), "body", None)
+        if isinstance(body, str):
+            body = body.encode(errors="replace")
+        elif not isinstance(body, bytes):
+            body = None
+        if self._is_read(HttpRequest(method, str(path), body)):
             return True
         if not self.unclassified_type and method not in WRITE_TYPES:
-            self.unclassified_type = self.sanitize(request_type, 20)
+            self.unclassified_type = self.sanitize(request_type, _MAX_TYPE_LENGTH)
         return False
 
     def _new_stats_row(self, request_type: Any, name: Any) -> tuple[str, str, str, bool]:
@@ -194,8 +230,10 @@ class Meter:
         has_read_type = str(request_type).upper() in READ_TYPES
         if len(self._stats_rows) >= MAX_NAMES:
             return "", OTHER, OTHER, has_read_type
-        method, shown = self.sanitize(request_type, _MAX_TYPE_LENGTH).replace(" ", "_"), self._shown_name(name)
-        row = self._stats_rows[request_type, name] = (method, shown, f"{method} {shown}", has_read_type)
+        method = self.sanitize(request_type, _MAX_TYPE_LENGTH).replace(" ", "_")
+        shown_name = self._shown_name(name)
+        row = (method, shown_name, f"{method} {shown_name}", has_read_type)
+        self._stats_rows[request_type, name] = row
         return row
 
     def _shown_name(self, name: Any) -> str:
@@ -210,34 +248,44 @@ class Meter:
         """Return the cause of an error response. Only its body may tell a refusal, as in Consul's 503."""
         if status not in _REFUSAL_BY_STATUS and self._system is not None and node != UNKNOWN_NODE:
             with contextlib.suppress(Exception):  # the file's own response object, or a body that can't be read
-                if (refusal := self._system.outcome(status, response.content).refusal) is not None:
+                refusal = self._system.outcome(status, response.content).refusal
+                if refusal is not None:
                     return Cause.THROTTLED if refusal is Refusal.THROTTLED else Cause.DENIED
         return _REFUSAL_BY_STATUS.get(status, Cause.ERROR_STATUS)
 
     def _classify_failure(self, error: Any, response: Any, node: str, url: str) -> RequestFailure:
+        """Return a failed request's cause and text, and note in `outage_text` if it suggests an outage."""
         status = getattr(response, "status_code", 0)
-        # the file may have replaced a connection error with a message of its own
-        cause = error if status else getattr(response, "error", None) or error
-        while isinstance(cause, BaseException) and failure_from_error(cause).cause is Cause.OTHER:
-            cause = getattr(cause, "original", None) or cause.__cause__ or cause.__context__
+        known_error = error
+        if not status:  # the file may have replaced a connection error with a message of its own
+            known_error = getattr(response, "error", None) or error
+        # Clients wrap errors. Unwrap them until one has a cause that we know, or none is left.
+        while isinstance(known_error, BaseException) and failure_from_error(known_error).cause is Cause.OTHER:
+            known_error = getattr(known_error, "original", None) or known_error.__cause__ or known_error.__context__
+
         if isinstance(status, int) and status >= 300:
-            message = f": {self.sanitize(error)}" if isinstance(error, CatchResponseError) else ""
             host = self._node_names.get(node, "an unknown host" if node is NO_NODE else "another host")
-            failure = RequestFailure(self._cause_of_status(status, response, node), f"{status} from {host}{message}")
+            text = f"{status} from {host}"
+            if isinstance(error, CatchResponseError):
+                text += f": {self.sanitize(error)}"
+            failure = RequestFailure(self._cause_of_status(status, response, node), text)
             failure.text = failure.text[:MAX_TEXT_LENGTH]
             if node != UNKNOWN_NODE:
                 with contextlib.suppress(Exception):  # the file's own response object, or a body that can't be read
                     reply = reply_text(response.content or b"", url, _request_body(response))
                     failure.reply = ErrorReply(node, int(status), reply)
-        elif isinstance(cause, BaseException):
-            failure = failure_from_error(cause)
+        elif isinstance(known_error, BaseException):
+            failure = failure_from_error(known_error)
         else:
-            text = error if isinstance(error, CatchResponseError | str) else f"{type(error).__name__}: {error}"
-            failure = RequestFailure(Cause.OTHER, self.sanitize(re.sub("0x[0-9a-f]{6,}", "0x…", str(text))))
+            text = str(error) if isinstance(error, CatchResponseError | str) else f"{type(error).__name__}: {error}"
+            without_object_addresses = re.sub("0x[0-9a-f]{6,}", "0x…", text)
+            failure = RequestFailure(Cause.OTHER, self.sanitize(without_object_addresses))
+
         if failure.text not in self._error_texts and len(self._error_texts) >= MAX_ERROR_TEXTS:
             failure.text = RequestFailure(failure.cause, OTHER).text
         else:
             self._error_texts.add(failure.text)
+
         if failure.cause in _OUTAGE_CAUSES or (status in (503, 504) and failure.cause not in REFUSAL_CAUSES):
             self.outage_text = f"a request failed: {failure}"
         return failure
@@ -245,14 +293,19 @@ class Meter:
     def close_second(self, at: float, users: int, lag_s: float) -> tuple[SecondCounts, dict[str, Any]]:
         """End the current one-second interval, whose event-loop lag was ``lag_s``. Return its counts, and Locust's
         statistics in the format of a worker's report."""
-        second, stats = self.recorder.close_second(at, self, users=users, hub_lag_s=lag_s), self.unreported_stats
+        second = self.recorder.close_second(at, self, users=users, hub_lag_s=lag_s)
         if self._first_user_at is None:
             second.start_up_share = 0.0 if second.requests else 1.0
         elif second.start < self._first_user_at <= at:
             second.start_up_share = (self._first_user_at - second.start) / (at - second.start)
+
         # a load shape may start more users than the counts allow
-        second.users, second.in_flight = min(users, MAX_USERS), min(second.in_flight, MAX_USERS)
-        second.stalled, second.still_stalled = second.stalled[:MAX_USERS], min(second.still_stalled, MAX_USERS)
+        second.users = min(users, MAX_USERS)
+        second.in_flight = min(second.in_flight, MAX_USERS)
+        second.stalled = second.stalled[:MAX_USERS]
+        second.still_stalled = min(second.still_stalled, MAX_USERS)
+
+        stats = self.unreported_stats
         report = {
             "stats": stats.serialize_stats(),
             "stats_total": stats.total.get_stripped_report(),
