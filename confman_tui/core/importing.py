@@ -6,13 +6,13 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-_MOST_FROZEN_BY_PYTHON = 1_500
+_MAX_FROZEN_BY_PYTHON = 1_500
 """Python 3.12 counts its immortal objects as frozen, about 400. `gc.freeze` takes many thousands in any program."""
 
 
 def are_objects_frozen() -> bool:
     """Return whether `gc.freeze` is in effect."""
-    return gc.get_freeze_count() > _MOST_FROZEN_BY_PYTHON
+    return gc.get_freeze_count() > _MAX_FROZEN_BY_PYTHON
 
 
 @contextmanager

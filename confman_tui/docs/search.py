@@ -1,4 +1,9 @@
-"""Finds the sections of the manual for a command, a flag, a heading or any other words."""
+"""Finds the sections of the manual for a command, a flag, a heading or any other words.
+
+The manual has one Markdown page for each topic. A page is split at its headings into `ManualSection`s; section 0 is
+the top of the page. `search` ranks first the sections that are *about* the words, such as one with that heading, and
+then those that only *mention* them. If the glossary explains the words, its line goes with the best section.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +23,8 @@ _FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
 _SHORTENED_FIELD = re.compile(r"`(\w[^` ]*)\.\w+`, `(?=\.)")
 _EMPHASIS = re.compile(r"(?<!\.)\*|\*(?!\.)")
 """Any asterisk but that of a field such as ``operations.*.rps``."""
-_COMMANDS_PAGE, _FLAGS_PAGE = "commands", "settings"
+_COMMANDS_PAGE = "commands"
+_FLAGS_PAGE = "settings"
 _REFERENCE_PAGES = frozenset({"formats", _FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})
 """Pages of lists, which mention most words without explaining them."""
 _MAX_OTHER_SECTIONS = 5
@@ -43,12 +49,16 @@ class ManualSection:
     """The words searched for, if the section only mentions them, so that most of it is about something else."""
 
     @property
+    def is_top_of_page(self) -> bool:
+        return self.number == 0
+
+    @property
     def anchor(self) -> str:
         return re.sub(r"[^\w -]", "", self.heading.lower()).replace(" ", "-")
 
     @property
     def title(self) -> str:
-        return f"{self.topic}: {self.heading}" if self.number else self.topic
+        return self.topic if self.is_top_of_page else f"{self.topic}: {self.heading}"
 
 
 def sections_of(topic: str) -> Sequence[ManualSection]:
@@ -57,17 +67,33 @@ def sections_of(topic: str) -> Sequence[ManualSection]:
 
 @cache
 def _split_page(topic: str, page: str) -> Sequence[ManualSection]:
-    found: list[tuple[int, str, list[str]]] = []
+    headings: list[tuple[int, str]] = []  # each section's level and heading
+    bodies: list[list[str]] = []
     in_code = False
     for line in page.splitlines():
-        in_code ^= line.lstrip().startswith("```")
-        if not in_code and (heading := _HEADING.fullmatch(line)):
-            found.append((len(heading[1]), heading[2], []))
-        elif found:
-            found[-1][2].append(line)
-        else:
-            found.append((1, topic, [line]))
-    return [ManualSection(topic, at, level, heading, tuple(lines)) for at, (level, heading, lines) in enumerate(found)]
+        if line.lstrip().startswith("```"):
+            in_code = not in_code
+        heading = None if in_code else _HEADING.fullmatch(line)
+        if heading:
+            hashes, text = heading.groups()
+            headings.append((len(hashes), text))
+            bodies.append([])
+        elif bodies:
+            bodies[-1].append(line)
+        else:  # the page begins without a heading
+            headings.append((1, topic))
+            bodies.append([line])
+    return [
+        ManualSection(topic, number, level, text, tuple(bodies[number]))
+        for number, (level, text) in enumerate(headings)
+    ]
+
+
+def _all_sections() -> list[ManualSection]:
+    sections: list[ManualSection] = []
+    for topic in docs.topics():
+        sections += sections_of(topic)
+    return sections
 
 
 def search(query: str) -> list[ManualSection]:
@@ -76,36 +102,59 @@ def search(query: str) -> list[ManualSection]:
     words = " ".join(query.lower().split())
     if not words.strip("-"):
         return []
-    sections = [section for topic in docs.topics() for section in sections_of(topic)]
-    named, partly_named = _sections_by_heading(words, sections)
-    line = None if words.startswith("-") else docs.explain(words)
-    titled = [
-        *(one for one in sections if not one.number and one.topic == words.replace(" ", "-").removesuffix(".md")),
-        *_command_sections(words, sections),
-    ]
-    about = [
-        *titled,
-        *(one for one in named if _outranks_glossary(one, words, line)),
-        *(_linked_sections(line.topic, line.anchor, sections) if line else ()),
-        *(section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)),
-        *named,
-        *sorted(partly_named, key=_is_reference),
-    ]
-    found = {one: replace(one, matching_line=next(iter(_mentions(one, words)), "")) for one in about}
-    for section, parts in _mentioning_sections(words, sections):
-        found.setdefault(section, replace(section, matching_line=_mentions(section, parts[0])[0], excerpt_of=parts))
-    ranked = list(found.values())
-    if line and ranked and not titled:
-        explanation = f'{line.terms}: see "{ranked[0].heading}".' if line.is_pointer else str(line)
+    sections = _all_sections()
+    glossary_line = None if words.startswith("-") else docs.explain(words)
+    pages_and_commands = _pages_named(words, sections)
+    pages_and_commands += _command_sections(words, sections)
+
+    # Each section is listed once, at its best rank.
+    results: dict[ManualSection, ManualSection] = {}
+    for section in pages_and_commands + _sections_about(words, sections, glossary_line):
+        mentions = _mentions(section, words)
+        results[section] = replace(section, matching_line=mentions[0] if mentions else "")
+    for section, terms in _mentioning_sections(words, sections):
+        if section not in results:
+            first_mention = _mentions(section, terms[0])[0]
+            results[section] = replace(section, matching_line=first_mention, excerpt_of=terms)
+    ranked = list(results.values())
+
+    if glossary_line and ranked and not pages_and_commands:
+        if glossary_line.is_pointer:
+            explanation = f'{glossary_line.terms}: see "{ranked[0].heading}".'
+        else:
+            explanation = str(glossary_line)
         ranked[0] = replace(ranked[0], explanation=explanation)
     return ranked
 
 
-def _outranks_glossary(named: ManualSection, words: str, line: docs.Explanation | None) -> bool:
-    """A plural heading within another page is about something else: "Changes" of members, for the column "change"."""
-    if _is_reference(named):
+def _pages_named(words: str, sections: Sequence[ManualSection]) -> list[ManualSection]:
+    topic = words.replace(" ", "-").removesuffix(".md")
+    return [section for section in sections if section.is_top_of_page and section.topic == topic]
+
+
+def _sections_about(
+    words: str, sections: Sequence[ManualSection], glossary_line: docs.Explanation | None
+) -> list[ManualSection]:
+    """Return the sections that a heading, the glossary or the table of flags has for the words, best first. A section
+    may be listed more than once."""
+    with_heading, with_part_of_heading = _sections_by_heading(words, sections)
+    about = [section for section in with_heading if _outranks_glossary(section, words, glossary_line)]
+    if glossary_line:
+        about += _linked_sections(glossary_line.topic, glossary_line.anchor, sections)
+    about += [section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)]
+    about += with_heading
+    about += sorted(with_part_of_heading, key=_is_reference)
+    return about
+
+
+def _outranks_glossary(section: ManualSection, words: str, glossary_line: docs.Explanation | None) -> bool:
+    """Return whether a section whose heading is the words, or their plural, comes before the glossary's link."""
+    if _is_reference(section):
         return False
-    return line is None or not named.number or named.topic == line.topic or _plain(named.heading) == _plain(words)
+    if glossary_line is None or section.is_top_of_page or section.topic == glossary_line.topic:
+        return True
+    # A plural heading within another page is about something else: "Changes" of members, for the column "change".
+    return _plain(section.heading) == _plain(words)
 
 
 def _is_reference(section: ManualSection) -> bool:
@@ -113,33 +162,60 @@ def _is_reference(section: ManualSection) -> bool:
 
 
 def _mentioning_sections(phrase: str, sections: Sequence[ManualSection]) -> list[tuple[ManualSection, tuple[str, ...]]]:
-    """Return the sections that have the phrase, and those that have each of its words, with what they have."""
-    words = tuple(word for word in phrase.rstrip("?").split() if word not in _FILLER_WORDS)
-    scored = []
-    for parts in dict.fromkeys(filter(None, ((phrase,), words))):
+    """Return the sections that have the whole phrase or each of its words, best first. With each section come the
+    terms that it has: the phrase, or the words."""
+    whole_phrase = (phrase,)
+    single_words = tuple(word for word in phrase.rstrip("?").split() if word not in _FILLER_WORDS)
+    searches: list[tuple[str, ...]] = [whole_phrase]
+    if single_words and single_words != whole_phrase:
+        searches.append(single_words)
+
+    ranked = []
+    for terms in searches:
         for section in sections:
-            if count := min(len(_mentions(section, part)) for part in parts):
-                together = sum(all(part in line.lower() for part in parts) for line in section.lines)
-                scored.append(((_is_reference(section), parts != (phrase,), -together, -count), section, parts))
-    return [(section, parts) for _, section, parts in sorted(scored, key=itemgetter(0))]
+            mentions_of_rarest = min(len(_mentions(section, term)) for term in terms)
+            if not mentions_of_rarest:
+                continue
+            lines_with_all = sum(_has_all(line, terms) for line in section.lines)
+            rank = (_is_reference(section), terms != whole_phrase, -lines_with_all, -mentions_of_rarest)
+            ranked.append((rank, section, terms))
+    ranked.sort(key=itemgetter(0))
+    return [(section, terms) for _, section, terms in ranked]
+
+
+def _has_all(line: str, terms: Sequence[str]) -> bool:
+    return all(term in line.lower() for term in terms)
 
 
 def _linked_sections(topic: str, anchor: str, sections: Sequence[ManualSection]) -> list[ManualSection]:
-    return [one for one in sections if one.topic == topic and anchor == (one.anchor if one.number else "")]
+    """Return the sections that a link leads to. Without an anchor, it leads to the top of the page."""
+    of_page = [section for section in sections if section.topic == topic]
+    linked = []
+    for section in of_page:
+        own_anchor = "" if section.is_top_of_page else section.anchor
+        if own_anchor == anchor:
+            linked.append(section)
+    return linked
 
 
 def _sections_by_heading(
     words: str, sections: Sequence[ManualSection]
 ) -> tuple[list[ManualSection], list[ManualSection]]:
     """Return the sections whose heading is the words or their plural, and those whose heading has them."""
-    if words.startswith("-") or not (plain := _plain(words)):
+    plain = _plain(words)
+    if words.startswith("-") or not plain:
         return [], []
     headings = [(_plain(section.heading), section) for section in sections]
-    named = [one for form in (plain, f"{plain}s", f"{plain}es") for heading, one in headings if heading == form]
-    return named, [section for heading, section in headings if f" {plain}" in f" {heading}"]
+    with_heading = []
+    for form in (plain, f"{plain}s", f"{plain}es"):
+        with_heading += [section for heading, section in headings if heading == form]
+    # The blanks make the words match only from the start of a word.
+    with_part_of_heading = [section for heading, section in headings if f" {plain}" in f" {heading}"]
+    return with_heading, with_part_of_heading
 
 
 def _plain(text: str) -> str:
+    """Return the text's words in lower case, without punctuation."""
     return " ".join(re.findall(r"\w+", text.lower()))
 
 
@@ -148,13 +224,17 @@ def _mentions(section: ManualSection, words: str) -> list[str]:
     text = _running_text(section.lines)
     if words not in text.lower():
         return []
-    start = "" if words.startswith(".") else r"(?<![\w-])"
-    pattern = start + re.escape(words) + (r"(?![\w-])" if words.startswith("-") else "")
-    return [text[max(0, found.start() - 20) : found.end() + 80] for found in re.finditer(pattern, text, re.IGNORECASE)]
+    pattern = re.escape(words)
+    if not words.startswith("."):  # `.rps` may follow the rest of its path; all else must begin a word
+        pattern = r"(?<![\w-])" + pattern
+    if words.startswith("-"):  # a flag must not match a longer flag
+        pattern += r"(?![\w-])"
+    return [text[max(0, match.start() - 20) : match.end() + 80] for match in re.finditer(pattern, text, re.IGNORECASE)]
 
 
 @cache
 def _running_text(lines: tuple[str, ...]) -> str:
+    """Join the lines into one, without emphasis, links and backticks."""
     text = _EMPHASIS.sub("", " ".join(map(_with_full_paths, lines)))
     return " ".join(docs.without_links(text).replace("`", "").split())
 
@@ -182,11 +262,14 @@ def _defines_flag(section: ManualSection, words: str) -> bool:
 
 def _command_sections(command: str, sections: Sequence[ManualSection]) -> Iterator[ManualSection]:
     """Yield the section that the command's row in the table of commands links to first, or else that table."""
-    for table in (one for one in sections if one.topic == _COMMANDS_PAGE and not one.number):
-        for rest in (rest for first, rest in _rows(table) if f"`{command}`" in first):
-            if (link := _FIRST_LINK.search(rest)) is not None:
-                topic = (link[1] or _COMMANDS_PAGE).removesuffix(".md")
-                yield from _linked_sections(topic, link[2] or "", sections)
+    for table in _pages_named(_COMMANDS_PAGE, sections):
+        for first_cell, rest in _rows(table):
+            if f"`{command}`" not in first_cell:
+                continue
+            if link := _FIRST_LINK.search(rest):
+                page, anchor = link.groups()
+                topic = (page or _COMMANDS_PAGE).removesuffix(".md")
+                yield from _linked_sections(topic, anchor or "", sections)
             yield table
 
 
@@ -195,8 +278,9 @@ def look_up(words: Sequence[str]) -> list[ManualSection]:
     query = " ".join(words) or docs.INDEX
     if found := search(query):
         return found
-    known = {*docs.topics(), *(one.heading.lower() for topic in docs.topics() for one in sections_of(topic))}
-    hint = "".join(f" did you mean {close}?" for close in get_close_matches(query.lower(), known, 1, 0.8))
+    headings = {section.heading.lower() for section in _all_sections()}
+    similar = get_close_matches(query.lower(), headings.union(docs.topics()), n=1, cutoff=0.8)
+    hint = f" did you mean {similar[0]}?" if similar else ""
     raise UsageError(f"the manual has nothing on that;{hint} the topics are {', '.join(docs.topics())}")
 
 
@@ -204,23 +288,39 @@ def plain_result(found: Sequence[ManualSection]) -> str:
     """Return the best section for a pipe, below the glossary's line, and name the next best ones. A page is printed
     whole, and a section with its subsections, only if the words are its name."""
     best = found[0]
-    is_part = bool(best.excerpt_of or best.explanation)
-    if not (best.number or is_part):
+    if best.is_top_of_page and not best.excerpt_of and not best.explanation:
         return docs.plain_text(best.topic)
-    lines = [best.explanation, ""] if best.explanation else []
-    lines += [f"{'#' * best.level} {best.heading}", *_without_other_rows(best)]
-    for section in takewhile(lambda one: one.level > best.level, sections_of(best.topic)[best.number + 1 :]):
-        if best.number and not best.excerpt_of:
-            lines += [f"{'#' * section.level} {section.heading}", *section.lines]
-    others = "; ".join(one.title for one in found[1 : 1 + _MAX_OTHER_SECTIONS])
-    source = f"From docs {best.topic}." + (f" See also {others}." if others else "")
+
+    lines = []
+    if best.explanation:
+        lines += [best.explanation, ""]
+    lines.append(_heading_line(best))
+    lines += _without_other_rows(best)
+    if not best.is_top_of_page and not best.excerpt_of:
+        for subsection in _subsections_of(best):
+            lines.append(_heading_line(subsection))
+            lines += subsection.lines
+
+    source = f"From docs {best.topic}."
+    others = "; ".join(section.title for section in found[1 : 1 + _MAX_OTHER_SECTIONS])
+    if others:
+        source += f" See also {others}."
     return docs.plain_links("\n".join(lines)) + f"\n\n{source}"
+
+
+def _heading_line(section: ManualSection) -> str:
+    return f"{'#' * section.level} {section.heading}"
+
+
+def _subsections_of(section: ManualSection) -> Iterator[ManualSection]:
+    following = sections_of(section.topic)[section.number + 1 :]
+    return takewhile(lambda later: later.level > section.level, following)
 
 
 def _without_other_rows(section: ManualSection) -> Iterator[str]:
     """Yield the section's lines. Of a list that only mentions the words, leave out the rows without them."""
     words = section.excerpt_of if _is_reference(section) else ()
     for line, following in pairwise((*section.lines, "")):
-        is_row = line.startswith("| ") and not following.startswith("|-")
+        is_row = line.startswith("| ") and not following.startswith("|-")  # a table's header stays
         if not (words and is_row) or any(word in _with_full_paths(line).lower() for word in words):
             yield line

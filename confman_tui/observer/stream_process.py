@@ -1,12 +1,17 @@
 """The process that runs the watchers and lease holders of one run. It is separate because busy load users would delay
-watch events and lease renewals, and because handling the events would delay the status polls of the nodes."""
+watch events and lease renewals, and because handling the events would delay the status polls of the nodes.
+
+The program (`session/monitors/streams.py`) sends `StreamOptions` to standard input, later `UseMembers` when the ready
+members change, and `Finish` after the load. This process opens the watches and grants the leases, and is then "ready".
+Every `REPORT_EVERY_S` it writes a `StreamReport` with its new operations, and about once a second with a sample.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import os
 import time
-from functools import partial
+from typing import Any
 
 from confman_tui.checks.leases import LeaseAudit, LeaseLoss
 from confman_tui.checks.watches import WatchTimes
@@ -34,39 +39,51 @@ _START_STALL_TIMEOUT_S = 20.0
 
 class _StreamRunner:
     def __init__(self, options: StreamOptions, report_fd: int) -> None:
-        self._options, self._report_fd = options, report_fd
+        self._options = options
+        self._report_fd = report_fd
         self._clock: Clock = lambda: options.clock_offset + time.monotonic()
-        tls = context_for(options.members, options.tls)
-        client = partial(
-            ClusterClient,
+        self._tls = context_for(options.members, options.tls)
+        client = self._new_client(concurrency=MAX_REQUESTS_IN_FLIGHT + WRITERS + 1)
+        self._request_sender = StreamCaller(client, options.members, self._record, self._clock)
+        self._workloads: list[Watchers | LeaseHolders] = []
+        if options.watchers:
+            self._workloads.append(self._new_watchers())
+        if options.leases:
+            self._workloads.append(LeaseHolders(self._request_sender, options.namespace, options.leases, options.ttl_s))
+
+        self._unreported_operations: list[Operation] = []
+        self._watch_times = WatchTimes()
+        self._lease_audit = LeaseAudit()
+        self._max_event_latency_ms: dict[str, float] = {}
+        self._max_renewal_latency_ms: dict[str, float] = {}
+        """Both by node, since the last sample."""
+        started_at = self._clock()
+        self._last_sample_at = started_at
+        self._last_progress_at = started_at
+        self._ready = False
+        self._finish = asyncio.Event()
+
+    def _new_client(self, **limits: Any) -> ClusterClient:
+        options = self._options
+        return ClusterClient(
             options.api_key,
             nodes=options.members,
-            tls=tls,
+            tls=self._tls,
             light=True,
             access=options.access,
             when_throttled=WhenThrottled.KEEP_PACE,
+            **limits,
         )
-        self._request_sender = StreamCaller(
-            client(concurrency=MAX_REQUESTS_IN_FLIGHT + WRITERS + 1), options.members, self._record, self._clock
-        )
-        self._workloads: list[Watchers | LeaseHolders] = []
-        if options.watchers:
+
+    def _new_watchers(self) -> Watchers:
+        options = self._options
+        if self._request_sender.system.every_event:
             # etcd reports an expired token inside the stream, so its watches use the token that the writes renew
-            shared = self._request_sender.system.every_event
-            watching = self._request_sender.client if shared else client(concurrency=options.watchers, timeout_s=60.0)
-            key = f"{options.namespace}/{options.watched_key}"
-            self._workloads.append(
-                Watchers(self._request_sender, watching, key, options.watchers, options.access.consistency)
-            )
-        if options.leases:
-            self._workloads.append(LeaseHolders(self._request_sender, options.namespace, options.leases, options.ttl_s))
-        self._operations: list[Operation] = []
-        self._watch_times, self._lease_audit = WatchTimes(), LeaseAudit()
-        self._max_event_latency_ms: dict[str, float] = {}
-        self._max_renewal_latency_ms: dict[str, float] = {}
-        self._last_sample_at = self._last_progress_at = self._clock()
-        self._ready = False
-        self._finish = asyncio.Event()
+            client = self._request_sender.client
+        else:
+            client = self._new_client(concurrency=options.watchers, timeout_s=60.0)
+        key = f"{options.namespace}/{options.watched_key}"
+        return Watchers(self._request_sender, client, key, options.watchers, options.access.consistency)
 
     async def run(self) -> None:
         MessagePipe(
@@ -74,12 +91,13 @@ class _StreamRunner:
         )
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._report_regularly())
-            for part in reversed(self._workloads):
-                await part.start(tasks)
-            self._ready, self._last_sample_at = True, self._clock()
+            for workload in reversed(self._workloads):
+                await workload.start(tasks)
+            self._ready = True
+            self._last_sample_at = self._clock()
             self._report()
             await self._finish.wait()
-            await asyncio.gather(*(part.finish() for part in self._workloads))
+            await asyncio.gather(*(workload.finish() for workload in self._workloads))
             self._report(last=True)
             os._exit(0)  # closes the watches
 
@@ -90,47 +108,68 @@ class _StreamRunner:
             self._finish.set()
 
     def _record(self, operation: Operation) -> None:
-        self._operations.append(operation)
+        self._unreported_operations.append(operation)
         if operation.kind in (Kind.WATCH_EVENT, Kind.LEASE_GRANT):
             self._last_progress_at = operation.end
+
         if operation.kind in WATCH_KINDS:
-            latency, worst = self._watch_times.add(operation), self._max_event_latency_ms
+            latency_s = self._watch_times.add(operation)
+            max_by_node = self._max_event_latency_ms
         else:
             self._lease_audit.add(operation)
-            renewed = operation.kind is Kind.LEASE_RENEW and operation.revision
-            latency, worst = operation.end - operation.start if renewed else None, self._max_renewal_latency_ms
-        if latency is not None:
-            worst[operation.node] = max(worst.get(operation.node, 0.0), round(latency * 1000, 2))
+            is_renewed = operation.kind is Kind.LEASE_RENEW and operation.revision  # the new TTL
+            latency_s = operation.end - operation.start if is_renewed else None
+            max_by_node = self._max_renewal_latency_ms
+        if latency_s is not None:
+            max_by_node[operation.node] = max(max_by_node.get(operation.node, 0.0), round(latency_s * 1000, 2))
 
     async def _report_regularly(self) -> None:
-        while self._ready or not (
-            self._request_sender.permanently_refused or self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
-        ):
+        """Report until the process exits. Raises ClusterError if the start-up fails."""
+        while self._ready or not self._has_start_failed():
             self._report()
             await asyncio.sleep(REPORT_EVERY_S)
         raise ClusterError(self._request_sender.last_error or f"no event came within {_START_STALL_TIMEOUT_S:g} s")
 
+    def _has_start_failed(self) -> bool:
+        if self._request_sender.permanently_refused:
+            return True
+        return self._clock() - self._last_progress_at > _START_STALL_TIMEOUT_S
+
     def _report(self, *, last: bool = False) -> None:
-        due = last or (
-            self._ready and not self._finish.is_set() and self._clock() - self._last_sample_at > 1 - REPORT_EVERY_S / 2
-        )
-        operations, self._operations = self._operations, []
-        sample = self._take_metrics_sample(last) if due else None
+        operations = self._unreported_operations
+        self._unreported_operations = []
+        sample = None
+        if last or self._is_sample_due():
+            sample = self._take_metrics_sample(last)
         send(self._report_fd, StreamReport(operations, sample, self._ready, at=self._clock()))
 
+    def _is_sample_due(self) -> bool:
+        """Return whether this is the report that comes closest to a second after the last sample."""
+        if not self._ready or self._finish.is_set():
+            return False
+        return self._clock() - self._last_sample_at > 1 - REPORT_EVERY_S / 2
+
     def _take_metrics_sample(self, is_final: bool) -> StreamSample:
-        now, options, lost = self._clock(), self._options, self._lease_audit.lost
+        """Return the metrics since the last sample, and begin the next one."""
+        now = self._clock()
+        lost = self._lease_audit.lost
+        longest_silence_s = None
+        if self._options.watchers:
+            longest_silence_s = round(self._watch_times.longest_silence_s(0.0 if is_final else now), 3)
+        leases_alive = self._lease_audit.alive_count(now) if self._options.leases else None
         sample = StreamSample(
-            self._last_sample_at,
-            now,
-            self._max_event_latency_ms,
-            round(self._watch_times.longest_silence_s(0.0 if is_final else now), 3) if options.watchers else None,
-            self._max_renewal_latency_ms,
-            self._lease_audit.alive_count(now) if options.leases else None,
-            expired=sum(len(leases) for ending, leases in lost.items() if ending is not LeaseLoss.REVOKED),
+            start=self._last_sample_at,
+            end=now,
+            event_ms=self._max_event_latency_ms,
+            silence_s=longest_silence_s,
+            renewal_ms=self._max_renewal_latency_ms,
+            alive=leases_alive,
+            expired=sum(len(leases) for loss, leases in lost.items() if loss is not LeaseLoss.REVOKED),
             revoked=len(lost[LeaseLoss.REVOKED]),
         )
-        self._last_sample_at, self._max_event_latency_ms, self._max_renewal_latency_ms = now, {}, {}
+        self._last_sample_at = now
+        self._max_event_latency_ms = {}
+        self._max_renewal_latency_ms = {}
         return sample
 
 
@@ -138,14 +177,15 @@ def main() -> None:
     end_with_program()
     pass_errors_to_program()
     remember_inherited(os.environ)
-    sink = reserve_stdout_for_messages()
+    report_fd = reserve_stdout_for_messages()
     try:
-        event_loop.run(_StreamRunner(receive(STDIN, StreamOptions), sink).run())
+        options = receive(STDIN, StreamOptions)
+        event_loop.run(_StreamRunner(options, report_fd).run())
     except* Exception as group:
         error = group.exceptions[0]
         if not isinstance(error, ConfmanTuiError | EOFError | BrokenPipeError):
             report_unexpected(error)
-        send(sink, StreamReport([], error=str(error) if isinstance(error, ClusterError) else repr(error)))
+        send(report_fd, StreamReport([], error=str(error) if isinstance(error, ClusterError) else repr(error)))
     os._exit(1)
 
 

@@ -35,8 +35,12 @@ def three_digits(value: float | None) -> str:
     """Format a number as 0.51, 3.21, 38.2 or 1,630; ``-`` for None."""
     if value is None or not math.isfinite(value):
         return UNKNOWN_TEXT
-    digits = 2 if abs(value) < 9.995 else 1 if abs(value) < 99.95 else 0
-    return f"{value:,.{digits}f}"
+    # Limits such as 9.995 are where rounding would add a digit: to 10.00.
+    if abs(value) < 9.995:
+        return f"{value:,.2f}"
+    if abs(value) < 99.95:
+        return f"{value:,.1f}"
+    return f"{value:,.0f}"
 
 
 def two_decimals(value: float | None) -> str:
@@ -58,7 +62,9 @@ def count(number: int | None) -> str:
 def counted(number: int, noun: str, *, plural: str = "", grouped: bool = True) -> str:
     """Return ``1 node`` or ``1,200 nodes`` (not ``grouped``: ``1200 nodes``). ``plural`` is for irregular nouns."""
     digits = f"{number:,}" if grouped else str(number)
-    return f"{digits} {noun if number == 1 else plural or noun + 's'}"
+    if number == 1:
+        return f"{digits} {noun}"
+    return f"{digits} {plural or noun + 's'}"
 
 
 def counted_without_zeros(counts: Mapping[str, int]) -> list[str]:
@@ -74,7 +80,13 @@ def plural_s(count: float) -> str:
 def name_list(names: Iterable[str]) -> str:
     """Join names as in a sentence: ``a, b and c``."""
     parts = list(names)
-    return " and ".join(filter(None, (", ".join(parts[:-1]), *parts[-1:])))
+    if not parts:
+        return ""
+    all_but_last = ", ".join(parts[:-1])
+    last = parts[-1]
+    if all_but_last and last:
+        return f"{all_but_last} and {last}"
+    return all_but_last or last
 
 
 # -- durations
@@ -153,7 +165,10 @@ def minutes_and_seconds(seconds: float, *, with_hours: bool = True) -> str:
 
 def format_elapsed(seconds: float) -> str:
     """Format a time within a run as ``12 s``, ``2:05`` or ``1:02:05``."""
-    sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
+    sign = ""
+    if seconds < 0:
+        sign = "−"
+        seconds = -seconds
     if seconds < 60:
         return f"{sign}{round(seconds, 2):g} s"
     minutes, rest = divmod(round(seconds), 60)
@@ -182,10 +197,10 @@ def compact_rate(per_s: float) -> str:
 
 def format_target_rate(per_second: float) -> str:
     """Format a requested rate with its unit and without trailing zeros: ``0.25/s``, ``12.5/s`` or ``1,200/s``."""
-    text = (
-        f"{per_second:,.0f}" if per_second >= 1000 else f"{per_second:.1f}" if per_second >= 10 else f"{per_second:.2f}"
-    )
-    return f"{text.rstrip('0').rstrip('.') if '.' in text else text}/s"
+    if per_second >= 1000:
+        return f"{per_second:,.0f}/s"
+    text = f"{per_second:.1f}" if per_second >= 10 else f"{per_second:.2f}"
+    return text.rstrip("0").rstrip(".") + "/s"
 
 
 def per_cent(fraction: float) -> str:
@@ -226,7 +241,11 @@ def milliseconds_label(value: float) -> str:
 def elapsed_label(seconds: int) -> str:
     """Return ``30s``, ``2m`` or ``2m30s``."""
     minutes, rest = divmod(seconds, 60)
-    return (f"{minutes}m" if minutes else "") + (f"{rest}s" if rest or not minutes else "")
+    if not minutes:
+        return f"{rest}s"
+    if not rest:
+        return f"{minutes}m"
+    return f"{minutes}m{rest}s"
 
 
 def ago_label(seconds: float, in_minutes: bool) -> str:
@@ -251,7 +270,10 @@ def time_of_day(at: float, decimals: int = 2) -> str:
     """Format a timestamp in local time, as ``12:04:11.25``."""
     moment = datetime.fromtimestamp(at)
     text = moment.strftime("%H:%M:%S")
-    return f"{text}.{moment.microsecond:06d}"[: 9 + decimals] if decimals else text
+    if not decimals:
+        return text
+    fraction = f"{moment.microsecond:06d}"
+    return f"{text}.{fraction[:decimals]}"
 
 
 def log_time(at: float, now: float, decimals: int = 2) -> str:

@@ -1,4 +1,13 @@
-"""The relay's entrance for a node's own calls: the part of SOCKS5 (RFC 1928) that connects without authentication."""
+"""The relay's entrance for a node's own calls: the part of SOCKS5 (RFC 1928) that connects without authentication.
+
+The relay stands between the nodes of a launched cluster, so that links can be cut or delayed. A node that has it as
+its proxy sends two messages, and each gets a reply. Fields are one byte long, unless a length is given:
+
+    greeting   version, number of methods, the authentication methods
+    request    version, command, 0, address type, address (4, 16, or a length byte and a name), port (2)
+
+All later bytes are the node's own traffic.
+"""
 
 from __future__ import annotations
 
@@ -10,9 +19,26 @@ from typing import cast
 from confman_tui.launch.links.relayed_connection import Network, RelayedConnection
 from confman_tui.launch.ports import HOST
 
-_VERSION, _NO_AUTHENTICATION, _NO_ACCEPTABLE_METHOD, _CONNECT = 5, 0, 0xFF, 1
-_IPV4, _DOMAIN, _IPV6 = 1, 3, 4
-_SUCCEEDED, _NOT_ALLOWED, _REFUSED, _COMMAND_NOT_SUPPORTED = 0, 2, 5, 7
+_VERSION = 5
+_CONNECT = 1
+_ADDRESS_OFFSET = 4
+"""Where the address begins in a request."""
+
+# authentication methods
+_NO_AUTHENTICATION = 0
+_NO_ACCEPTABLE_METHOD = 0xFF
+
+# address types
+_IPV4 = 1
+_DOMAIN = 3
+_IPV6 = 4
+
+# replies to a request
+_SUCCEEDED = 0
+_NOT_ALLOWED = 2
+_REFUSED = 5
+_COMMAND_NOT_SUPPORTED = 7
+
 _OWN_HOSTS = (HOST, "localhost")
 
 
@@ -23,7 +49,9 @@ class SocksHandshake(asyncio.Protocol):
     _transport: asyncio.Transport
 
     def __init__(self, network: Network, caller: str, targets: Mapping[int, tuple[str, int]]) -> None:
-        self._network, self._caller, self._targets = network, caller, targets
+        self._network = network
+        self._caller = caller
+        self._targets = targets
         self._received = b""
         self._is_greeted = False
 
@@ -37,46 +65,73 @@ class SocksHandshake(asyncio.Protocol):
             return
         if not self._is_greeted:
             self._read_greeting()
-        if self._is_greeted and len(self._received) > 4:
+        if self._is_greeted and len(self._received) > _ADDRESS_OFFSET:
             self._read_request()
 
     def _read_greeting(self) -> None:
+        """Reply to the greeting, once all of it has arrived."""
         data = self._received
-        if len(data) < 2 or len(data) < (end := 2 + data[1]):
+        if len(data) < 2:
             return
-        self._is_greeted, self._received = _NO_AUTHENTICATION in data[2:end], data[end:]
-        self._transport.write(bytes((_VERSION, _NO_AUTHENTICATION if self._is_greeted else _NO_ACCEPTABLE_METHOD)))
-        if not self._is_greeted:
+        method_count = data[1]
+        end = 2 + method_count
+        if len(data) < end:
+            return
+        methods = data[2:end]
+        self._received = data[end:]
+        if _NO_AUTHENTICATION in methods:
+            self._is_greeted = True
+            self._transport.write(bytes((_VERSION, _NO_AUTHENTICATION)))
+        else:
+            self._transport.write(bytes((_VERSION, _NO_ACCEPTABLE_METHOD)))
             self._transport.close()
 
     def _read_request(self) -> None:
+        """Connect or refuse, once all of the request has arrived."""
         data = self._received
-        port_at = {_IPV4: 8, _IPV6: 20, _DOMAIN: 5 + data[4]}.get(data[3])
-        if port_at is None or data[1] != _CONNECT:
+        command = data[1]
+        address_type = data[3]
+        address_length = {_IPV4: 4, _IPV6: 16, _DOMAIN: 1 + data[_ADDRESS_OFFSET]}.get(address_type)
+        if address_length is None or command != _CONNECT:
             self._reply(_COMMAND_NOT_SUPPORTED)
             return
-        if len(data) < port_at + 2:
+        port_offset = _ADDRESS_OFFSET + address_length
+        end = port_offset + 2
+        if len(data) < end:
             return
-        target = self._targets.get(int.from_bytes(data[port_at : port_at + 2]))
-        if target is None or _host_of(data[3], data[4:port_at]) not in _OWN_HOSTS:
+
+        address = data[_ADDRESS_OFFSET:port_offset]
+        port = int.from_bytes(data[port_offset:end])
+        target = self._targets.get(port)
+        if target is None or _host_of(address_type, address) not in _OWN_HOSTS:
             self._reply(_NOT_ALLOWED)
             return
-        connection = RelayedConnection(
-            self._network, self._caller, *target, lambda accepted: self._reply(_SUCCEEDED if accepted else _REFUSED)
-        )
+        callee, real_port = target
+        self._hand_over(callee, real_port, early_data=data[end:])
+
+    def _hand_over(self, callee: str, port: int, early_data: bytes) -> None:
+        """Pass the socket, and what has arrived after the request, to a new connection to the node ``callee``."""
+
+        def reply(is_accepted: bool) -> None:
+            self._reply(_SUCCEEDED if is_accepted else _REFUSED)
+
+        connection = RelayedConnection(self._network, self._caller, callee, port, reply)
         self._transport.set_protocol(connection.near)
         connection.near.connection_made(self._transport)
-        if early_data := data[port_at + 2 :]:
+        if early_data:
             connection.near.data_received(early_data)
 
     def _reply(self, code: int) -> None:
         if not self._transport.is_closing():
-            self._transport.write(bytes((_VERSION, code, 0, _IPV4)) + bytes(6))
+            no_address_and_port = bytes(6)
+            self._transport.write(bytes((_VERSION, code, 0, _IPV4)) + no_address_and_port)
         if code != _SUCCEEDED:
             self._transport.close()
 
 
-def _host_of(kind: int, address: bytes) -> str:
-    if kind == _DOMAIN:
+def _host_of(address_type: int, address: bytes) -> str:
+    if address_type == _DOMAIN:
         return address[1:].decode("ascii", "replace").lower()
-    return str(ipaddress.IPv4Address(address) if kind == _IPV4 else ipaddress.IPv6Address(address).ipv4_mapped)
+    if address_type == _IPV4:
+        return str(ipaddress.IPv4Address(address))
+    return str(ipaddress.IPv6Address(address).ipv4_mapped)

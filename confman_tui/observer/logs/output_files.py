@@ -1,4 +1,9 @@
-"""Follows the files to which a node of the user's own, on this machine, writes its standard output and error."""
+"""Follows the files to which a node of the user's own, on this machine, writes its standard output and error.
+
+We ask the operating system which files the node's process has open as these two streams, and keep a `LogTail` on
+each. A file is recognised by its `FileIdentity`, not by its path, because log rotation renames files. A file that
+another server writes too is not followed, since its lines can't be attributed to one node.
+"""
 
 from __future__ import annotations
 
@@ -35,8 +40,18 @@ def _outputs_of(process: psutil.Process) -> list[_Output]:
         links = [_PROC / f"{process.pid}/fd/{descriptor}" for descriptor in (STDOUT, STDERR)]
     else:
         links = [Path(file.path) for file in process.open_files() if file.fd in (STDOUT, STDERR)]
-    found = {identity: link for link in links if (identity := regular_file_at(link)) is not None}
-    return [_Output(identity, link, link.readlink() if link.is_symlink() else link) for identity, link in found.items()]
+
+    link_by_identity = {}  # both streams may go to one file
+    for link in links:
+        identity = regular_file_at(link)
+        if identity is not None:
+            link_by_identity[identity] = link
+
+    outputs = []
+    for identity, link in link_by_identity.items():
+        path = link.readlink() if link.is_symlink() else link
+        outputs.append(_Output(identity, link, path))
+    return outputs
 
 
 def _files_of_other_servers(node: psutil.Process, files: Collection[FileIdentity]) -> Iterator[FileIdentity]:
@@ -56,8 +71,8 @@ def _listens(process: psutil.Process) -> bool:
 
 
 class OutputFiles:
-    """While the node runs, it follows the files that the process has open, whatever they are renamed to. While it is
-    down, it follows their paths, so that the next process's first lines are not missed."""
+    """Reads one node's output files. While the node runs, the files that its process has open are followed, whatever
+    they are renamed to. While it is down, their paths are, so that the next process's first lines are not missed."""
 
     def __init__(self, node: str, new_tail: Callable[[], LogTail], shared_files: set[FileIdentity]) -> None:
         """``shared_files`` are those that several nodes were seen to write. They stay so while those nodes are down."""
@@ -69,7 +84,7 @@ class OutputFiles:
         self._state = LogState.NO_PROCESS
         self._process: psutil.Process | None = None
         self._search_due_at = 0.0
-        self._skipped_before = 0
+        self._skipped_by_closed_tails = 0
 
     @property
     def source(self) -> LogSource:
@@ -78,17 +93,24 @@ class OutputFiles:
 
     @property
     def skipped(self) -> int:
-        return self._skipped_before + sum(tail.skipped for tail in self._tails.values())
+        return self._skipped_by_closed_tails + sum(tail.skipped for tail in self._tails.values())
 
     def follow(self, pid: int | None, now: float) -> None:
         """Look at what the node's process writes now. ``pid`` is None while no process is known to be the node."""
         outputs = None
         with suppress(*PROCESS_ERRORS):
             outputs = self._outputs_of_node(pid, now)
-        if outputs is None:
+        if outputs is None:  # the node is down: wait for new files at the same paths
             for path, tail in self._tails.items():
                 tail.path = path
             return
+
+        self._update_tails(outputs, now)
+        if outputs:
+            self._state = LogState.FILE if self._tails else LogState.OTHER_USER
+
+    def _update_tails(self, outputs: Collection[_Output], now: float) -> None:
+        """Keep a tail for each of the outputs that can be opened, and close all other tails."""
         tails = {}
         known = {tail.identity for tail in self._tails.values()}
         for output in sorted(outputs, key=lambda output: output.identity not in known):  # older lines first
@@ -97,11 +119,9 @@ class OutputFiles:
                 tails[path] = tail
         for tail in self._tails.values():
             if tail not in tails.values():
-                self._skipped_before += tail.skipped
+                self._skipped_by_closed_tails += tail.skipped
                 tail.close()
         self._tails = tails
-        if outputs:
-            self._state = LogState.FILE if tails else LogState.OTHER_USER
 
     def _outputs_of_node(self, pid: int | None, now: float) -> list[_Output] | None:
         """Return the files that may be followed, and note why if there is none; None while the node is down."""
@@ -120,22 +140,31 @@ class OutputFiles:
         if outputs and now >= self._search_due_at:
             self._shared_files.update(_files_of_other_servers(process, [output.identity for output in outputs]))
             self._search_due_at = now + _OTHER_WRITERS_SEARCH_INTERVAL_S
+        # This is the reason if no file is left. Otherwise `follow` replaces it.
         self._state = LogState.SHARED_FILE if outputs else LogState.NO_FILE
         return [output for output in outputs if output.identity not in self._shared_files]
 
     def _tail_of(self, output: _Output, outputs: Collection[_Output], now: float) -> tuple[Path, LogTail]:
-        for path, tail in self._tails.items():
+        """Return the path under which to keep the tail of ``output``, and that tail. ``outputs`` are all the node's."""
+        # A file that is already followed keeps its tail. It also keeps its first path, unless an output is there now.
+        for first_path, tail in self._tails.items():
             if tail.identity == output.identity:
                 tail.path = None
-                is_taken = any(other.path == path for other in outputs)
-                return output.path if is_taken else path, tail
+                if any(other.path == first_path for other in outputs):
+                    return output.path, tail
+                return first_path, tail
+
+        # A file at a new path is followed from its end.
         earlier = self._tails.get(output.path)
         if earlier is None:
             tail = self._new_tail()
             tail.open_at_end(output.link, output.identity, now)
             return output.path, tail
-        # A new file has taken the place of the earlier one, which the other stream may still write.
-        tail = self._new_tail() if any(other.identity == earlier.identity for other in outputs) else earlier
+
+        # A new file has taken the place of an earlier one, and is followed from its start. The earlier one's tail
+        # moves on to it, unless the other stream still writes that file.
+        is_earlier_in_use = any(other.identity == earlier.identity for other in outputs)
+        tail = self._new_tail() if is_earlier_in_use else earlier
         tail.path = output.path
         return output.path, tail
 
@@ -144,4 +173,7 @@ class OutputFiles:
             tail.mark_end()
 
     def read(self, now: float, wall_clock_lead_s: float = 0.0) -> list[NodeLogLine]:
-        return [line for tail in self._tails.values() for line in tail.read(now, wall_clock_lead_s)]
+        lines: list[NodeLogLine] = []
+        for tail in self._tails.values():
+            lines += tail.read(now, wall_clock_lead_s)
+        return lines
