@@ -1,4 +1,4 @@
-"""The memory and disk space that local nodes use: one reading, and the summary of a run."""
+"""The memory and disk space that local nodes use: one reading, and the summary of a run. Also a node's snapshot."""
 
 from __future__ import annotations
 
@@ -18,6 +18,21 @@ class NodeUsage(msgspec.Struct, frozen=True):
     """The resident memory of the node's processes; None while it has none."""
     disk_bytes: int | None
     """The space allocated to the files in the node's folder, without its log; None if the folder is gone."""
+
+
+class LoggedSnapshot(msgspec.Struct, frozen=True):
+    """A snapshot that a node has finished. What its log does not tell is None."""
+
+    node: str
+    ended_at: float
+    seconds: float | None = None
+    size_bytes: int | None = None
+    election_timeout_ms: int | None = None
+    """The shortest election timeout, if the nodes logged the same one when they started."""
+
+    @property
+    def began_at(self) -> float:
+        return self.ended_at - (self.seconds or 0.0)
 
 
 @dataclass(frozen=True, slots=True)

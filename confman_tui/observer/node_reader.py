@@ -90,7 +90,9 @@ class _Reader:
                 self._meters[node] = NodeMeter(node, None)
         usage = tuple(meter.read(pids.get(node), exactly=bool(request)) for node, meter in self._meters.items())
         lines, left_out = self._logs.take_lines()
-        send(self._sink, NodeReading(at, usage, lines, left_out, request, self._logs.errors.take()))
+        errors = self._logs.errors.take()
+        snapshots = self._logs.snapshots.take()
+        send(self._sink, NodeReading(at, usage, lines, left_out, request, errors, snapshots))
 
     def _update_names(self) -> None:
         names = {node: set(given) for node, given in self._known.names.items()}

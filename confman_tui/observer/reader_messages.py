@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from confman_tui.cluster.node_logs import LoggedError, LogSource, NodeLogLine, PolledLeader
-from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
 from confman_tui.core.secret import Secret
 from confman_tui.elections.events import LoggedEvent, NewMessage
 from confman_tui.observer.logs.log_command import CommandTrouble
@@ -57,3 +57,4 @@ class NodeReading(msgspec.Struct, frozen=True, tag=True):
     skipped_lines: int
     request: int
     errors: tuple[LoggedError, ...] = ()
+    snapshots: tuple[LoggedSnapshot, ...] = ()

@@ -12,7 +12,7 @@ import msgspec
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.node_logs import LoggedError, LogSource, NodeLogLine
-from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
 from confman_tui.elections.events import LoggedEvent, NewMessage, UnusualLine
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
@@ -197,6 +197,7 @@ class NodesSampled:
     lines: tuple[NodeLogLine, ...] = ()
     skipped_lines: int = 0
     """How many less important lines were left out, because there were too many."""
+    snapshots: tuple[LoggedSnapshot, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

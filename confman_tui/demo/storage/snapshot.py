@@ -90,6 +90,7 @@ class Snapshots:
         loop = asyncio.get_running_loop()
         if loop.time() < self._retry_at:
             return
+        log.info("snapshot begun")
         self._entry_id = id
         _, last, previous, _ = data
         namespaces, entries = self._store.snapshot_rows()
@@ -130,6 +131,7 @@ class Snapshots:
         try:
             if error is not None:
                 raise error
+            size_bytes = writing.file.tell()
             writing.file.close()
             disk.rename(self._new_file, self._file, fsync=self._fsync)
         except OSError as failure:
@@ -137,7 +139,7 @@ class Snapshots:
         else:
             self._writing = None
             self._state = SERIALIZER_STATE.SUCCESS
-            log.info("snapshot written")
+            log.info("snapshot written: %d bytes", size_bytes)
 
     def _on_write_error(self, error: OSError) -> None:
         log.error("no snapshot could be written: %s", error)

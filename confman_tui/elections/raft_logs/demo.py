@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary
 from confman_tui.elections.events import ElectionEventKind as Kind
-from confman_tui.elections.events import RaftLibrary
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
 _LINE = re.compile(r"[\d-]{10} [\d:,]{12} INFO confman_tui\.demo\.[\w.]+: (.*)")
@@ -18,6 +18,7 @@ _ELECTION_EVENT = re.compile(
     rf"(?: votes=(?P<votes>{NUMBER}))?(?P<in_pre_vote> stage=pre_vote)?"
 )
 _STARTED = re.compile(rf"({_NAME}) serves \S+")
+_SNAPSHOT_WRITTEN = re.compile(rf"snapshot written(?:: ({NUMBER}) bytes)?")
 _LEADER_CHANGED = re.compile(rf"term ({NUMBER}): (?:({_NAME}) is the leader|no leader is known)")
 
 
@@ -58,8 +59,10 @@ class DemoParser(LogParser):
             elif self._leader not in self.own_names:
                 yield ParsedEvent(Kind.LEADER_LOST, int(found[1]), self._leader)
             self._leader = found[2] or ""
-        elif message == "snapshot written":
-            yield ParsedEvent(Kind.SNAPSHOT)
+        elif message == "snapshot begun":
+            yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
+        elif found := _SNAPSHOT_WRITTEN.fullmatch(message):
+            yield ParsedEvent(Kind.SNAPSHOT, size_bytes=_number(found[1]))
 
 
 def _number(digits: str | None) -> int | None:

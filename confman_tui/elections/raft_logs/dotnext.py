@@ -19,6 +19,7 @@ _VOTE = re.compile(r"Vote is (granted|rejected) by member (\S+)$")
 _UNAVAILABLE = re.compile(r"Cluster member (\S+) is unavailable$")
 _TIMED_OUT = re.compile(r"\s*System\.(Threading\.Tasks\.TaskCanceled|OperationCanceled|Timeout)Exception\b")
 _LEADER_CHANGED = re.compile(r"Leader changed to: (\S+)$")
+_SNAPSHOT_SIZE = re.compile(rf", ({NUMBER}) bytes$")
 _SHUTDOWN = ("Microsoft.Hosting.Lifetime", "Application is shutting down...")
 _MAX_TRANSITION_S = 5.0
 
@@ -113,4 +114,5 @@ class DotNextParser(LogParser):
         elif message.startswith("Creating snapshot"):
             yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
         elif message.startswith("Snapshot created: "):
-            yield ParsedEvent(Kind.SNAPSHOT)
+            size = _SNAPSHOT_SIZE.search(message)
+            yield ParsedEvent(Kind.SNAPSHOT, size_bytes=int(size[1]) if size else None)

@@ -99,6 +99,7 @@ class RaftLogReader:
             votes=parsed.votes,
             seconds=parsed.seconds,
             election_timeout_ms=parsed.election_timeout_ms,
+            size_bytes=parsed.size_bytes,
             uncertainty_s=_uncertainty_s(line),
         )
 

@@ -20,6 +20,7 @@ from confman_tui.elections.raft_logs.reader import KEYWORDS, RaftLogReader
 from confman_tui.observer.logs.error_counter import ErrorCounter
 from confman_tui.observer.logs.log_tail import LogTail
 from confman_tui.observer.logs.new_messages import NewMessages
+from confman_tui.observer.logs.snapshot_timer import SnapshotTimer
 
 _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
 """Also an ID in hex, and a duration with its unit."""
@@ -54,6 +55,7 @@ class ClusterLogs:
         """The nodes whose logs were joined in the middle, until their parsers have been told the leader."""
         self.new_messages = NewMessages()
         self.errors = ErrorCounter()
+        self.snapshots = SnapshotTimer()
         for node in paths:
             self.new_messages.follow(node, clock())
 
@@ -74,6 +76,7 @@ class ClusterLogs:
 
     def note_missed_lines(self, node: str) -> None:
         self._reader.assume_leader(node, "")
+        self.snapshots.forget_start(node)
 
     def poll(self) -> tuple[LoggedEvent, ...]:
         """Read the new lines, and return their events. The first poll only learns the nodes' names and roles: its
@@ -87,6 +90,7 @@ class ClusterLogs:
         relevance: dict[int, ElectionRelevance] = {}
         steps = set()
         for line, event in self._reader.read_with_lines(line for line in lines if not line.may_be_old):
+            self.snapshots.add(event)
             if event.kind not in _POSSIBLE_CAUSES:
                 steps.add(id(line))
             if self._is_first_poll or not self._limit.admits(event, now):
@@ -104,6 +108,8 @@ class ClusterLogs:
                 self.new_messages.add(with_id, now)
             if not self._is_first_poll:
                 self.errors.add(message)
+        if self._is_first_poll:
+            self.snapshots.take()
         self._is_first_poll = False
         self._log.extend(classified)
         return tuple(events)

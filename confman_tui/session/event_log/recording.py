@@ -81,7 +81,7 @@ class WatchEventFilter:
                 return self._save_interval_elapsed("health", at)
             case MetricsScraped(scrape) if not self._fast_polling:
                 return self._save_interval_elapsed(scrape.node, at)
-            case NodesSampled(lines=lines) if not any(line.marked or line.relevance for line in lines):
+            case NodesSampled(lines=lines, snapshots=()) if not any(line.marked or line.relevance for line in lines):
                 return self._save_interval_elapsed("nodes", at)
             case _:
                 return True

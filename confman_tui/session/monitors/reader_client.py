@@ -143,9 +143,9 @@ class ReaderClient:
     def _on_reading(self, reading: NodeReading) -> None:
         self._gaps.record_report(reading.at)
         if self._saves_lines:
-            self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))
+            self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines, reading.snapshots))
         else:
-            self._emit(NodesSampled(reading.at, reading.usage))
+            self._emit(NodesSampled(reading.at, reading.usage, snapshots=reading.snapshots))
             if reading.lines or reading.skipped_lines:
                 self._emit(UnsavedLinesRead(reading.lines, reading.skipped_lines, errors=reading.errors))
         if reading.errors:
