@@ -37,6 +37,7 @@ READABLE_GRAPH_ROWS = 5
 MIN_FULL_CARD_ROWS = 4
 MAXIMISED_CARD_ROWS = 6
 HISTOGRAM_ROWS = 11
+SEARCH_GRAPH_ROWS = 11
 PREFERRED_GRAPH_ROWS = 13
 """The rows that the graphs keep together, before the table and the log get any."""
 GOOD_GRAPH_ROWS = 18
@@ -101,6 +102,8 @@ class LayoutPlan:
     graphs: int = 0
     graph_count: int = 0
     """How many graphs are shown at once."""
+    search_graph: int = 0
+    """Rows of the graph of a running capacity search."""
     verdict: int = 0
     menu: int = 0
     thresholds: int = 0
@@ -130,7 +133,7 @@ class LayoutPlan:
         """The rows that all panes take together."""
         lines = self.verdict + self.menu + self.thresholds + self.running_row + self.last_event
         below = 0 if self.side_column else self.table_and_log_rows
-        return self.header + self.cards + self.timeline + self.graphs + lines + below + self.key_bar
+        return self.header + self.cards + self.timeline + self.graphs + self.search_graph + lines + below + self.key_bar
 
 
 def plan_layout(width: int, height: int, contents: Contents) -> LayoutPlan:
@@ -247,6 +250,14 @@ def with_room_for_results(base: LayoutPlan, results: int, height: int) -> Layout
         table = free
     plan = replace(plan, table=table, log=table if base.table_width else base.log)
     return _with_graphs(plan, free - table)
+
+
+def with_search_graph(base: LayoutPlan) -> LayoutPlan:
+    """Return the layout in which a search's graph has half the rows of the graphs over time, or all if they are few."""
+    rows = max(SEARCH_GRAPH_ROWS, base.graphs // 2)
+    if base.graphs - rows < READABLE_GRAPH_ROWS:
+        rows = base.graphs
+    return _with_graphs(replace(base, search_graph=rows), base.graphs - rows)
 
 
 def with_maximised_pane(base: LayoutPlan, pane: Pane, width: int, height: int, contents: Contents) -> LayoutPlan:

@@ -65,6 +65,27 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
         assert "capacity passed · sustains 100 writes/s at p99 < 50 ms; 200 does not" in board.text()
 
 
+@pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
+async def test_the_dashboard_draws_each_trial_and_the_limit_while_the_search_runs(tmp_path, size):
+    async with open_screen(tmp_path, size) as board:
+        await board.after_a_run()
+        await board.emit(SeriesStepEnded(search([50, 100, 200], 141)), PhaseChanged(Phase.RUNNING, board.clock.now))
+        await board.drawn()
+        region = board.app.dashboard.search_graph.content_region
+        rows = [line[region.x : region.right] for line in board.lines()[region.y : region.bottom]]
+        drawn = "\n".join(rows)
+        assert (drawn.count("•"), drawn.count("×")) == (2, 1)
+        assert drawn.index("×") < drawn.index("limit") < drawn.rindex("•")
+        assert "trial 4: 141" in drawn
+
+        await board.press("t")
+        assert "latency by offered" not in board.text()
+        await board.press(*"t" * len(board.app.dashboard.graphs.pages))
+        assert "latency by offered writes/s" in board.text()
+        await board.emit(SeriesEnded(search([50, 100, 200], None)))
+        assert not board.app.dashboard.search_graph.display
+
+
 def test_its_report_begins_with_the_rate():
     first = saved_page(RunData("search", series=search([100, 100, 200], None))).head.tiles[0]
     assert (first.title, first.value, first.detail_lines) == ("Capacity", "100 writes/s", ("at p99 < 50 ms",))

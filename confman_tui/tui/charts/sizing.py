@@ -59,7 +59,7 @@ def picture_of(graph: Graph, width: int, height: int) -> Picture:
 
 
 def legend_of(graph: Graph) -> tuple[LegendItem, ...]:
-    glyphs = {"bars": "■", "dots": "•"}
+    glyphs = {"bars": "■", "dots": "•", "crosses": "×"}
     named = [line for line in graph.lines if line.name]
     return tuple(
         (glyphs.get(one.kind, "▄" if one.role == _HEAVY_LINE_ROLE else LINE_GLYPH), one.name, one.role) for one in named
@@ -88,6 +88,8 @@ def _layers_of_line(line: Line, place: Callable[[Point], Point]) -> Iterator[Lay
             yield Layer("line", line.role, [point for pair in pairs for point in (*pair, None)], "│")
         case "dots":
             yield Layer("points", line.role, points, "•")
+        case "crosses":
+            yield Layer("points", line.role, points, "×")
         case _:
             yield Layer("line", line.role, points, "hd" if line.role == _HEAVY_LINE_ROLE else "")
             if line.tooltips:
@@ -105,7 +107,7 @@ def _bar_tops(corners: Sequence[tuple[Point, Point]]) -> list[Point | None]:
 
 def _line_end_labels(graph: Graph, scale: RowScale) -> list[tuple[int, str, str]]:
     """Return (row from the bottom, text, colour role) of the lines' names at the right edge, without overlaps."""
-    lines = [line for line in graph.lines if line.name and any(line.points)]
+    lines = [line for line in graph.lines if line.name and line.kind == "line" and any(line.points)]
     ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
     ends = sorted(ends, key=lambda end: -end[0])[-scale.rows :]
     found = []

@@ -19,7 +19,9 @@ from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.layout import (
     LIVE_STEP_ROWS,
+    READABLE_GRAPH_ROWS,
     RESULT_ROWS,
+    SEARCH_GRAPH_ROWS,
     Contents,
     LayoutPlan,
     Pane,
@@ -29,6 +31,7 @@ from confman_tui.tui.layout import (
     with_maximised_pane,
     with_menu,
     with_room_for_results,
+    with_search_graph,
     with_table,
 )
 from confman_tui.tui.pane_focus import ScreenWithPanes
@@ -39,7 +42,7 @@ from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.selection import TableEntry, TableSelection
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
-from confman_tui.tui.widgets.graphs.graph import LiveHistogram
+from confman_tui.tui.widgets.graphs.graph import LiveHistogram, LiveSearchGraph
 from confman_tui.tui.widgets.graphs.pages import GraphPages
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
@@ -89,14 +92,20 @@ class Dashboard(ScreenWithPanes):
         """The panel that is shown while the program has no cluster to use."""
         self.key_bar = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
+        self.search_graph = LiveSearchGraph(renderer, empty_text="no trial yet", id="search")
         self.verdict = VerdictLine(id="verdict-line")
         self._table_and_log = Container(self.table, self.histogram, self.log_pane, id="bottom")
-        self._picture = Container(self.timeline, self.verdict, self.threshold_row, self.menu, id="picture")
+        self._picture = Container(
+            self.timeline, self.search_graph, self.verdict, self.threshold_row, self.menu, id="picture"
+        )
         self._body = Container(self._picture, self._table_and_log, id="body")
         self.plan: LayoutPlan | None = None
         self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
         self._table_rows = 0
         self._borrows_threshold_row = False
+        self._is_searching = False
+        self._hides_search_graph = False
+        """Whether the user has turned from the graph of a capacity search to the others."""
         self._is_offline = False
         self._results_to_show = 0
         self._is_before_first_run = False
@@ -129,7 +138,7 @@ class Dashboard(ScreenWithPanes):
     @property
     def has_hidden_graph(self) -> bool:
         """Whether graphs are shown and `switch_graph` has another page to switch to."""
-        return self.graphs_shown and len(self.graphs.pages) > 1
+        return self.graphs_shown and (len(self.graphs.pages) > 1 or self._is_searching)
 
     @property
     def graphs_shown(self) -> bool:
@@ -171,7 +180,11 @@ class Dashboard(ScreenWithPanes):
         return panes
 
     def switch_graph(self) -> None:
-        self.graphs.turn()
+        if self.search_graph.display:
+            self._hides_search_graph = True
+        else:
+            self.graphs.turn()
+            self._hides_search_graph = self._is_searching and self.graphs.current != self.graphs.pages[0]
         self.update_layout(force=True)
 
     def action_move(self, rows: int) -> None:
@@ -183,6 +196,7 @@ class Dashboard(ScreenWithPanes):
         latency.all_percentiles ^= True
         self.timeline.reset_scales()
         self.graphs.chosen = (latency,)
+        self._hides_search_graph = self._is_searching
         self.update_layout(force=True)
 
     def update_layout(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
@@ -191,10 +205,13 @@ class Dashboard(ScreenWithPanes):
         wanted = plan_layout(width, height, self._contents)
         if self._borrows_threshold_row:
             wanted = with_borrowed_threshold_row(wanted)
+        shows_search = self._shows_search_graph(wanted)
         if self._is_before_first_run and self.maximised is None:
             wanted = before_first_run(wanted)
         elif self.maximised is None:
-            wanted = with_room_for_results(wanted, self._results_to_show, height)
+            with_results = with_room_for_results(wanted, self._results_to_show, height)
+            if not shows_search or with_results.graphs >= SEARCH_GRAPH_ROWS:
+                wanted = with_results
         else:
             wanted = with_maximised_pane(wanted, self.maximised, width, height, self._contents)
         if wanted == self.plan and not force:
@@ -203,15 +220,24 @@ class Dashboard(ScreenWithPanes):
         self.graphs.graphs_per_page = max(wanted.graph_count, 1)
         self.graphs.has_table_page = self.table_is_a_page
         without_graphs = with_menu if self._is_before_first_run else with_table
+        if not self.graphs.current:
+            wanted = without_graphs(wanted)
+        elif shows_search:
+            wanted = with_search_graph(wanted)
         with self.app.batch_update():
-            self._apply_plan(wanted if self.graphs.current else without_graphs(wanted))
+            self._apply_plan(wanted)
         self.post_message(self.LayoutChanged())
+
+    def _shows_search_graph(self, plan: LayoutPlan) -> bool:
+        is_wanted = self._is_searching and not self._hides_search_graph and self.maximised is None
+        return is_wanted and plan.graphs > READABLE_GRAPH_ROWS
 
     def _apply_plan(self, layout: LayoutPlan) -> None:
         rows = {
             self.cards: 0 if self._contents.members else layout.cards,
             self.members: layout.cards if self._contents.members else 0,
             self.timeline: layout.timeline + layout.graphs,
+            self.search_graph: layout.search_graph,
             self.verdict: layout.verdict,
             self.threshold_row: layout.thresholds,
             self.menu: layout.menu,
@@ -222,7 +248,9 @@ class Dashboard(ScreenWithPanes):
             self.running_row: layout.running_row,
             self.last_event: layout.last_event,
         }
-        rows[self._picture] = rows[self.timeline] + layout.verdict + layout.thresholds + layout.menu
+        rows[self._picture] = (
+            rows[self.timeline] + layout.search_graph + layout.verdict + layout.thresholds + layout.menu
+        )
         rows[self._body] = rows[self._picture] + (0 if layout.side_column else layout.table_and_log_rows)
         if self._is_offline:
             rows = dict.fromkeys(rows, 0)
@@ -249,6 +277,7 @@ class Dashboard(ScreenWithPanes):
         """Let toasts cover old data on the left of the graphs, but neither the present nor the log."""
         self.set_class(self._body.display and not layout.menu, "notes-left")
         under = layout.key_bar + layout.last_event + layout.running_row + layout.verdict + layout.thresholds
+        under += layout.search_graph if layout.graphs else 0
         under += 0 if layout.side_column else layout.table_and_log_rows
         under += max(self.app.size.height - layout.rows, 0)  # rows that are too few for a graph
         for rack in self.query("ToastRack"):
@@ -309,6 +338,10 @@ class Dashboard(ScreenWithPanes):
             read_only=self._read_only,
             members=members,
         )
+        if self._is_searching != state.searching_capacity:
+            self._is_searching = state.searching_capacity
+            self._hides_search_graph = False
+            self.graphs.chosen = None
         self._borrows_threshold_row = bool(state.thresholds) or state.searching_capacity
         inputs = (
             self._contents,
@@ -318,6 +351,7 @@ class Dashboard(ScreenWithPanes):
             self._results_to_show,
             self.table_is_a_page,
             self._borrows_threshold_row,
+            self._is_searching,
         )
         if inputs != self._layout_inputs:
             self._layout_inputs = inputs
@@ -328,6 +362,8 @@ class Dashboard(ScreenWithPanes):
             own_history = None if frame.selected is None else frame.selected.history
             self.graphs.show_run(frame, _run_in_view(frame, self._window))
             self.timeline.show(axis, own_history or frame.history)
+        if self.search_graph.display:
+            self.search_graph.show_search(frame)
 
     def show_histogram(self, frame: Frame) -> None:
         if self.histogram.display:

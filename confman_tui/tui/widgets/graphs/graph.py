@@ -6,6 +6,7 @@ from typing import ClassVar
 
 from confman_tui.presentation.graphs import graph as model
 from confman_tui.presentation.graphs.of_latency import histogram_graph
+from confman_tui.presentation.graphs.of_search import search_graph
 from confman_tui.results.latencies import Latencies
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import placeholder_rows
@@ -52,6 +53,20 @@ class ResultGraph(ChartWidget):
         heading = (graph.heading, "")
         above = self.parts_that_fit([heading, *(entry for entry in legend if entry not in below)], "  ")
         self.show_picture(picture_of(graph, *self.size), above or [heading], below)
+
+
+class LiveSearchGraph(ResultGraph):
+    TITLE = "latency by offered rate"
+
+    def show_search(self, frame: Frame) -> None:
+        series = frame.state.series
+        if series is None or series.capacity is None:
+            return
+        thresholds = frame.state.thresholds
+        if series.points:
+            thresholds = series.points[0].results[0].thresholds or thresholds
+        # a search's first threshold is its limit on latency
+        self.show_graph(search_graph(series, series.capacity, thresholds[0].limit) if thresholds else None)
 
 
 class LiveHistogram(ResultGraph):

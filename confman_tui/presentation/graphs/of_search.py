@@ -1,0 +1,42 @@
+"""Builds the graph of a capacity search that is still running."""
+
+from __future__ import annotations
+
+from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
+from confman_tui.results.capacity import Capacity, TrialOutcome
+from confman_tui.results.model import RunSeries
+
+_ROOM_FOR_LABEL = 1.2
+"""The axis reaches this far beyond the highest rate, for the running trial's label."""
+
+
+def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Graph:
+    """Return the limited latency of each finished trial against its rate, the limit, and the running trial's rate."""
+    sustained: list[Point] = []
+    failed: list[Point] = []
+    marks: list[Mark] = []
+    for point, trial in zip(series.points, capacity.trials, strict=False):
+        thresholds = point.results[0].thresholds
+        if trial.outcome is TrialOutcome.VOID or not thresholds:
+            continue
+        latency_us = thresholds[0].value
+        if latency_us is None:
+            marks.append(Mark(trial.rate, "no latency", "alarm"))
+        elif trial.outcome is TrialOutcome.SUSTAINED:
+            sustained.append((trial.rate, latency_us / 1000))
+        else:
+            failed.append((trial.rate, latency_us / 1000))
+    if capacity.next_rate is not None:
+        name = f"trial {len(capacity.trials) + 1}"
+        marks.append(Mark(capacity.next_rate, f"{name}: {capacity.next_rate:,}", "text", short_labels=(name,)))
+
+    rates = [trial.rate for trial in capacity.trials] + [capacity.next_rate or 0]
+    x = Axis(0.0, max(*rates, 1) * _ROOM_FOR_LABEL, unit=AxisUnit.PER_SECOND)
+    limit_ms = limit_us / 1000
+    y = Axis.log_covering([limit_ms, *(latency_ms for _, latency_ms in sustained + failed)])
+    lines = (
+        Line("warn", capacity.objective, [(0.0, limit_ms), (x.high, limit_ms)], short_name="limit"),
+        Line("ok", "sustained", sorted(sustained), "dots"),
+        Line("alarm", "not sustained", sorted(failed), "crosses"),
+    )
+    return Graph(f"Latency by offered {capacity.unit}", "Milliseconds (logarithmic).", x, y, lines, tuple(marks))
