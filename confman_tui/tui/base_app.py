@@ -246,7 +246,7 @@ class BaseApp(GuardedApp):
                 dashboard.list_nodes(shown, live)
                 node_view.show(shown, live)
             if Panes.TIMELINE in panes:
-                node_view.show_timeline(shown, axis)
+                node_view.show_timeline(shown)
             return
         with self.batch_update():
             if Panes.TEXT in panes:

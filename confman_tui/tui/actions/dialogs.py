@@ -65,7 +65,7 @@ class DialogActions(BaseApp):
 
     def action_details(self) -> None:
         if (node := self.selected_node) is not None:
-            self.push_screen(NodeScreen(node, self.window, self.renderer))
+            self.push_screen(NodeScreen(node, self.renderer))
             return
         row = self.dashboard.selected_row(self.state)
         if isinstance(row, ListedStep):

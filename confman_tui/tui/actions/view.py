@@ -131,9 +131,10 @@ class ViewActions(BaseApp):
 
     def _moment_pointed_at(self) -> float | None:
         """Return the time at the timeline's cursor or, if scrolled back, at its right edge; None for the present."""
-        if (cursor := self._visible_timeline.cursor_time) is not None or self.window.live:
+        window = (self.node_view or self).window
+        if (cursor := self._visible_timeline.cursor_time) is not None or window.live:
             return cursor
-        return self.window.axis(self.options.clock()).end
+        return window.axis(self.options.clock()).end
 
     def action_copy(self) -> None:
         """Copy the event log's selected line to the clipboard."""

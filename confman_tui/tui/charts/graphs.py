@@ -48,7 +48,7 @@ class Series:
     """The name of its colour in the palette."""
     values: ColumnValues
     glyph: str = ""
-    """The character that fills the series' cells; only for `Plot.failures`."""
+    """The character that fills the series' cells. One of `Plot.lines` that has it is drawn as separate marks."""
 
 
 @dataclass(frozen=True)

@@ -28,6 +28,7 @@ from confman_tui.tui.time_series.store import History
 NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = " no writes sent "
 PROBE_GLYPH, PROBE_TEXT = "◦", "probe writes only"
+RUN_GLYPH = "█"
 FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 """The glyphs in the reads lane for up-to-date, stale and refused reads."""
 
@@ -60,6 +61,8 @@ class Lanes:
     moves. Without that lane they take the one of the writes, but only while a stale read is in view."""
     only_node: str | None = None
     """If set, the other nodes have no lane."""
+    runs: bool = False
+    """Whether a lane shows when each run was. Otherwise the first graph has their names."""
 
     def _has_reads_lane(self, history: History) -> bool:
         return self.reads and (self.expects_reads or history.reads.has_reads)
@@ -69,7 +72,7 @@ class Lanes:
         return [node for node in history.nodes if self.only_node in (None, node)]
 
     def count(self, history: History) -> int:
-        return len(history.nodes) + self.writes + self._has_reads_lane(history) + self.terms
+        return len(history.nodes) + self.writes + self._has_reads_lane(history) + self.terms + self.runs
 
     def rows(self, view: PlotView) -> list[tuple[str, str, Cells]]:
         """Return (label, the label's colour role, cells) of each lane."""
@@ -86,6 +89,8 @@ class Lanes:
             )
             for node in self.nodes(history)
         ]
+        if self.runs:
+            lanes.append(("load", "dim", _runs_lane(grid, history, axis.now)))
         if self.writes:
             lanes.append(("writes", "dim", self._writes_lane(view)))
         if self.terms:
@@ -237,6 +242,16 @@ def _is_between_users_writes(view: PlotView, cell: int, last_by_user: int, reach
     following = view.requests[cell + 1 : cell + 2]
     is_thinking = view.requests[cell] is not None and view.request_gaps[cell] is GapReason.NO_LOAD
     return cell - last_by_user <= (3 * reach if is_thinking else 1) or any(one and one.writes for one in following)
+
+
+def _runs_lane(grid: Grid, history: History, now: float) -> Cells:
+    cells = [BLANK] * grid.cells
+    for span in history.scenarios(grid.start, grid.end):
+        columns = grid.cells_of(span.start, span.end or now)
+        for column in columns:
+            cells[column] = (RUN_GLYPH, "bar")
+        write_label(cells, columns, [clean(span.name)], "bar reverse")
+    return cells
 
 
 def _term_lane(grid: Grid, history: History, names: NodeNames) -> Cells:

@@ -76,7 +76,8 @@ def layers_of(plot: Plot, scale: RowScale, columns: int) -> Iterator[Layer]:
         yield Layer("points", series.role, [(x, y) for x, y in cells if y < 1], series.glyph)
     for series in plot.lines:
         levels = ((column, value) for column, value in enumerate(series.values) if value is not None)
-        yield Layer("steps", series.role, [(column, scale.height_inside(value)) for column, value in levels])
+        heights: list[Point | None] = [(column, scale.height_inside(value)) for column, value in levels]
+        yield Layer("points" if series.glyph else "steps", series.role, heights, series.glyph)
     for series, cells in failures:
         yield Layer("points", series.role, [(x, y) for x, y in cells if y >= 1], series.glyph)
 

@@ -122,6 +122,8 @@ class TimeStack:
         )
         if self.lanes.only_node is not None:
             marks.stalls.clear()  # the users may be waiting for another node
+        if self.lanes.runs:
+            marks.scenarios.clear()
         node_lanes = marks.drawn_over_lanes(rows[: len(self.lanes.nodes(history))])
         stalls = [columns for _, columns in marks.stalls] if series_rows else []
         self.legend = legend_of_marks(view, node_lanes, stalls, gaps_by_row.values())
@@ -181,11 +183,11 @@ class _Marks:
         spans = history.scenarios(grid.start, grid.end)
         # the title names a single run
         spans = spans if view.axis.origin is None or len(spans) > 1 else ()
-        self._scenarios = [(span.name, columns(span.start, span.end or grid.end)) for span in spans]
+        self.scenarios = [(span.name, columns(span.start, span.end or grid.end)) for span in spans]
 
     def draw(self, picture: list[Cells]) -> None:
         graphs = [picture[row] for row in self._series_rows]
-        for name, columns in self._scenarios if graphs else ():
+        for name, columns in self.scenarios if graphs else ():
             label = text_cells(f"{clean(name)} ", "dim")
             if graphs[0][columns.start : columns.stop][: len(label)] == [BLANK] * len(label):
                 graphs[0][columns.start : columns.start + len(label)] = label

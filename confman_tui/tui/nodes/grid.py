@@ -30,6 +30,8 @@ _EMPTY = NamedValue("", "", "")
 def grid_lines(groups: Sequence[Sequence[NamedValue]], width: int, name_style: str) -> list[Content]:
     """Return the groups in as many columns as fit, without splitting a group. Only a single column cuts its values."""
     cells = [cell for group in groups for cell in group]
+    if not cells:
+        return []
     for rows in range(max(map(len, groups)), len(cells)):
         columns: list[list[NamedValue]] = [[]]
         for group in groups:

@@ -54,7 +54,7 @@ class NodeValues:
         return NodeReadings(activity=activity, member=member, usage=state.node_usage.get(self._node), cpu=cpu)
 
     def groups(self) -> list[list[NamedValue]]:
-        groups = (self._role(), self._health(), self.requests(), self._metrics(GridGroup.RAFT), self._resources())
+        groups = (self._health(), self.requests(), self._metrics(GridGroup.RAFT), self._resources())
         return [list(group) for group in groups]
 
     def _cell(self, name: str, value: str, *, is_problem: bool = False) -> NamedValue:
@@ -68,7 +68,7 @@ class NodeValues:
             return False
         return any(finding.kind is kind and finding.member == self.member.name for finding in health.findings)
 
-    def _role(self) -> Iterator[NamedValue]:
+    def role(self) -> Iterator[NamedValue]:
         view = self.view
         now = self._frame.now
         if view is None:

@@ -20,6 +20,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.nodes.faults import faults_in_effect
 from confman_tui.tui.nodes.grid import MIN_NAME_WIDTH, grid_lines
 from confman_tui.tui.nodes.grid_values import NodeValues
+from confman_tui.tui.nodes.snapshots import snapshots_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import clean, fit, pad, wrap
@@ -32,7 +33,7 @@ _MAX_ROLES = 12
 _MAX_FAILURE_GROUPS = 5
 _NO_MEMBER = "no longer one of the cluster's nodes"
 _NOT_POLLED = "not polled: add it to --nodes, or use --discover"
-_ONLY_LOCAL = "memory is only known of nodes on this machine, disk space of demo or launched ones"
+_ONLY_LOCAL = "memory and CPU are only known of nodes on this machine"
 
 
 class NodePage:
@@ -50,17 +51,24 @@ class NodePage:
         self._view = self._values.view
         self._member = self._values.member
 
-    def facts(self) -> list[Content]:
-        """Return the grid, and below it what needs a whole line."""
+    def summary(self) -> list[Content]:
+        """Return the lines above the graphs: the node's state, its trouble, and why a graph is missing."""
         return [
-            *grid_lines(self._values.groups(), self._width + _LABEL_WIDTH, self._theme.dim),
+            *self._labelled("role", self._role()),
             *self._labelled("health", self._health()),
-            *self._labelled("terms", self._terms()),
             *self._labelled("faults", self._faults()),
-            *self._labelled("requests", self._why_no_requests()),
             *self._labelled("failures", self._failures()),
+            *self._labelled("snapshots", self._wrapped(snapshots_text(self._frame, self._node), self._theme.text)),
             *self._labelled("metrics", self._why_no_metrics()),
             *self._labelled("resources", self._why_no_usage()),
+        ]
+
+    def details(self) -> list[Content]:
+        """Return the lines below the graphs."""
+        return [
+            *grid_lines(self._values.groups(), self._width + _LABEL_WIDTH, self._theme.dim),
+            *self._labelled("terms", self._terms()),
+            *self._labelled("requests", self._why_no_requests()),
         ]
 
     def log(self, rows: int) -> list[Content]:
@@ -80,6 +88,19 @@ class NodePage:
 
     def _name(self, node: str | None) -> str:
         return self._state.names(node)
+
+    def _role(self) -> Iterator[Content]:
+        role, *others = self._values.role()
+        line = Content.assemble((role.value, role.style))
+        for other in others:
+            part = Content.assemble((f"{other.name} ", self._theme.dim), (other.value, other.style))
+            longer = Content.assemble(line, (" · ", self._theme.dim), part)
+            if longer.cell_length <= self._width:
+                line = longer
+            else:
+                yield line
+                line = part
+        yield line
 
     def _terms(self) -> Iterator[Content]:
         """Yield the node's states by term, the latest first, such as ``3: leader; 2: follower → candidate``."""
@@ -121,8 +142,10 @@ class NodePage:
             yield from self._note("unknown")
         if member is None or self._state.health is None:
             return
-        text = member.problem_text or ("up" if member.evidence.serves else "up (serving not checked)")
-        yield from self._wrapped(text, self._theme.text if member.works else self._theme.warn)
+        if member.problem_text:
+            yield from self._wrapped(member.problem_text, self._theme.text if member.works else self._theme.warn)
+        elif not member.evidence.serves:
+            yield from self._note("up (serving not checked)")
         for finding in self._state.health.findings:
             if _concerns(finding, member):
                 style = self._theme.tone(SEVERITY_TONES[finding.severity])
@@ -158,8 +181,6 @@ class NodePage:
             yield from self._note(f"{unplaced:,} in this run are not known by node")
         elif self._failed_of_those_sent_here(self._row) > sum(group.count for group in own):
             yield from self._note("those that it redirected are listed at the node where they failed")
-        elif not own:
-            yield from self._note("none")
 
     def _failed_of_those_sent_here(self, row: Row) -> int:
         if row.result is not None:
@@ -178,7 +199,7 @@ class NodePage:
         usage = self._state.node_usage.get(self._node)
         if usage is None or (usage.memory_bytes is None and usage.disk_bytes is None):
             is_ours = self._state.config is not None and self._state.config.demo
-            yield from self._note(f"memory and disk space: {self._nothing_yet()}" if is_ours else _ONLY_LOCAL)
+            yield from self._note(f"memory: {self._nothing_yet()}" if is_ours else _ONLY_LOCAL)
 
     def _nothing_yet(self) -> str:
         return "nothing recorded so far" if self._state.is_replay else "nothing read yet"

@@ -1,68 +1,115 @@
-"""The graphs of the node view."""
+"""The graphs of the node view. One for which the node has reported nothing is left out."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Iterator, Sequence
 
-from confman_tui.measurement.sample import NodeSample
-from confman_tui.presentation.graphs.gap_reasons import GapReason
-from confman_tui.presentation.graphs.over_time import OLDEST_REQUEST
+from confman_tui.clients.metrics.activity import Durations, NodeActivity
+from confman_tui.core.sizes import MB
+from confman_tui.core.text.numbers import three_digits
 from confman_tui.tui.charts.columns import ColumnValues
 from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
+from confman_tui.tui.charts.health import gaps_while_idle
+from confman_tui.tui.charts.inside_nodes import LOG_MARK
+from confman_tui.tui.layout import READABLE_GRAPH_ROWS
+from confman_tui.tui.nodes.snapshots import shortest_election_timeout_ms
+from confman_tui.tui.state.frame import Frame
 
-
-def _is_outage(view: PlotView, column: int) -> bool:
-    """Return whether the column is a gap in the whole cluster's throughput, which is known more exactly than a node's
-    seconds are."""
-    requests = view.requests[column]
-    has_successes = requests is not None and requests.reads + requests.writes > 0
-    return not has_successes and view.request_gaps[column] in (GapReason.DOWNTIME, GapReason.STALL)
-
-
-def _where_requests_succeeded(view: PlotView, values: ColumnValues) -> ColumnValues:
-    return [None if _is_outage(view, column) else value for column, value in enumerate(values)]
-
-
-def _seconds_with_successes(view: PlotView, start: float, end: float) -> float:
-    columns = view.grid.cells_of(start, end)
-    served = sum(not _is_outage(view, column) for column in columns)
-    return (end - start) * (served / len(columns) if served else 1)
+_MIN_CPU_TOP_PER_CENT = 10
+_MIN_SNAPSHOT_MS = 1.0
+"""Most logs have no finer times, and a logarithmic axis has no zero."""
+_TIMING_NAMES = {"applies": "apply", "flushes": "fsync"}
+"""By field of `NodeActivity`."""
 
 
 class _NodePlot(TimePlot):
     def __init__(self, node: str) -> None:
         self._node = node
 
-    def _seconds(self, view: PlotView) -> list[tuple[float, float, NodeSample]]:
-        return view.history.inside_nodes.requests(self._node, view.grid.start, view.grid.end)
 
+class NodeMemoryPlot(_NodePlot):
+    """Plots the resident memory, and what it was before the first run, so that one sees whether it comes back."""
 
-class NodeThroughputPlot(_NodePlot):
     def plot(self, view: PlotView) -> Plot:
-        seconds = self._seconds(view)
-        rates = ((start, end, one.ok / _seconds_with_successes(view, start, end)) for start, end, one in seconds)
-        ok = _where_requests_succeeded(view, view.grid.peaks(rates))
-        failed = view.grid.peaks((start, end, one.failed / (end - start)) for start, end, one in seconds if one.failed)
-        bars = [Series("succeeded", "good", ok)]
-        failures = [Series("failed", "alarm", failed, "×")]
-        return Plot("throughput · requests/s", bars=bars, failures=failures, gaps=view.request_gaps, of_requests=True)
+        store = view.history.inside_nodes
+        readings = store.usage(self._node, view.grid.start, view.grid.end)
+        used = view.grid.peaks(
+            (start, end, usage.memory_bytes / MB) for start, end, usage in readings if usage.memory_bytes
+        )
+        lines = [Series("in use", "p99", used)]
+        if before_bytes := store.memory_before_first_run.get(self._node):
+            level = [None if value is None else before_bytes / MB for value in used]
+            lines.insert(0, Series("before the first run", "before", level))
+        headline = f"max {three_digits(store.max_memory_bytes[self._node] / MB)}"
+        return Plot("memory · MB", lines=lines, headline=headline)
 
 
-class NodeLatencyPlot(_NodePlot):
+class NodeCpuPlot(_NodePlot):
     def plot(self, view: PlotView) -> Plot:
-        seconds = self._seconds(view)
+        readings = view.history.inside_nodes.cpu(self._node, view.grid.start, view.grid.end)
+        per_cent = view.grid.peaks((start, end, cores * 100) for start, end, cores in readings)
+        return Plot("CPU · % of a core", lines=[Series("in use", "ok", per_cent)], min_top=_MIN_CPU_TOP_PER_CENT)
 
-        def milliseconds(microseconds: Callable[[NodeSample], float | None]) -> ColumnValues:
-            return view.grid.peaks((start, end, us / 1000) for start, end, one in seconds if (us := microseconds(one)))
 
-        p50 = Series("p50", "p50", _where_requests_succeeded(view, milliseconds(lambda one: one.p50_us)))
-        p99 = Series("p99", "p99", _where_requests_succeeded(view, milliseconds(lambda one: one.p99_us)))
-        waits = Series(
-            OLDEST_REQUEST, "warn", milliseconds(lambda one: one.waiting_s * 1e6 if one.is_hanging else None)
+class NodeTimingPlot(_NodePlot):
+    """Plots the mean and the peak of one of the node's timings or, of two, the means."""
+
+    def __init__(self, node: str, fields: Sequence[str]) -> None:
+        super().__init__(node)
+        self._fields = fields
+        self._names = [_TIMING_NAMES[field] for field in fields]
+        self.placeholders = (f"no {' or '.join(self._names)} in this period",)
+
+    def plot(self, view: PlotView) -> Plot:
+        spans = view.history.metrics.spans(self._node, view.grid.start, view.grid.end)
+        if len(self._fields) == 1:
+            title = f"{self._names[0]} time · ms, log"
+            lines = _mean_and_peak(view, spans, self._fields[0])
+        else:
+            title = f"mean {' and '.join(self._names)} time · ms, log"
+            lines = [
+                Series(name, role, _means(view, spans, field))
+                for name, role, field in zip(self._names, ("p50", "max"), self._fields, strict=True)
+            ]
+        gaps = gaps_while_idle(view, lines, ((span.since, span.until) for span in spans))
+        return Plot(title, lines=lines, log_ms=True, gaps=gaps)
+
+
+def _timings(spans: Sequence[NodeActivity], field: str) -> Iterator[tuple[float, float, Durations]]:
+    for span in spans:
+        durations: Durations = getattr(span, field)
+        if durations.count:
+            yield span.since, span.until, durations
+
+
+def _means(view: PlotView, spans: Sequence[NodeActivity], field: str) -> ColumnValues:
+    return view.grid.peaks((start, end, durations.mean_ms) for start, end, durations in _timings(spans, field))
+
+
+def _mean_and_peak(view: PlotView, spans: Sequence[NodeActivity], field: str) -> list[Series]:
+    timings = list(_timings(spans, field))
+    has_p99 = any(durations.p99_ms is not None for _, _, durations in timings)
+    peaks = view.grid.peaks((start, end, durations.peak_ms) for start, end, durations in timings)
+    return [Series("mean", "p50", _means(view, spans, field)), Series("p99" if has_p99 else "max ≤", "max", peaks)]
+
+
+class NodeSnapshotPlot(_NodePlot):
+    """Marks each snapshot from its start to its end, at the height of its duration."""
+
+    placeholders = ("no snapshot in this period",)
+    election_timeout_ms: int | None = None
+
+    def plot(self, view: PlotView) -> Plot:
+        grid = view.grid
+        durations = grid.peaks(
+            (snapshot.began_at, snapshot.ended_at, max(snapshot.seconds * 1000, _MIN_SNAPSHOT_MS))
+            for snapshot in view.history.inside_nodes.snapshots.between(self._node, grid.start, grid.end)
+            if snapshot.seconds is not None
         )
-        return Plot(
-            "latency · ms, log", bars=[p50], lines=[p99, waits], log_ms=True, gaps=view.request_gaps, of_requests=True
-        )
+        marks = Series("", "strong", durations, LOG_MARK)
+        timeout = Series("election timeout", "warn", [self.election_timeout_ms] * grid.cells)
+        no_gaps = [None] * grid.cells
+        return Plot("snapshot time · ms, log", lines=[timeout, marks], log_ms=True, gaps=no_gaps)
 
 
 class NodePingPlot(_NodePlot):
@@ -72,3 +119,40 @@ class NodePingPlot(_NodePlot):
         return Plot(
             "ping: health check latency · ms, log", lines=[Series("max per second", "p50", values)], log_ms=True
         )
+
+
+class NodePlots:
+    """Holds one node's graphs between redraws, since each has a scale of its own."""
+
+    def __init__(self, node: str) -> None:
+        self._node = node
+        self._memory = NodeMemoryPlot(node)
+        self._cpu = NodeCpuPlot(node)
+        self._timings = {field: NodeTimingPlot(node, [field]) for field in _TIMING_NAMES}
+        self._both_timings = NodeTimingPlot(node, list(_TIMING_NAMES))
+        self._snapshots = NodeSnapshotPlot(node)
+        self._ping = NodePingPlot(node)
+
+    def shown(self, frame: Frame, rows: int) -> list[TimePlot]:
+        """Return the graphs that have had a value. Apply and fsync share one if ``rows`` are few."""
+        store = frame.history.inside_nodes
+        of_process: list[TimePlot] = []
+        if self._node in store.max_memory_bytes:
+            of_process.append(self._memory)
+        if self._node in store.nodes_with_cpu:
+            of_process.append(self._cpu)
+
+        of_log: list[TimePlot] = []
+        if self._node in store.snapshots.longest:
+            self._snapshots.election_timeout_ms = shortest_election_timeout_ms(frame, self._node)
+            of_log.append(self._snapshots)
+
+        of_metrics: list[TimePlot] = []
+        if (totals := frame.history.metrics.totals.get(self._node)) is not None:
+            of_metrics += [plot for field, plot in self._timings.items() if getattr(totals, field).count]
+        count = len(of_process) + len(of_metrics) + len(of_log)
+        if len(of_metrics) > 1 and rows < count * READABLE_GRAPH_ROWS:
+            of_metrics = [self._both_timings]
+
+        plots = [*of_process, *of_metrics, *of_log]
+        return plots if len(plots) > 1 else [*plots, self._ping]

@@ -1,4 +1,4 @@
-"""The node view: one node's role, health, requests, failures, resources and log, on the whole screen."""
+"""The node view: one node's state, its own graphs up to the present, its metrics and its log, on the whole screen."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 
 from confman_tui.results.formatting import node_display_name
-from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
-from confman_tui.tui.charts.graphs import TimePlot
+from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeWindow
 from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys, border_line
 from confman_tui.tui.keys.table import ACTIONS_BY_ID
+from confman_tui.tui.layout import READABLE_GRAPH_ROWS
 from confman_tui.tui.nodes.page import NodePage
-from confman_tui.tui.nodes.plots import NodeLatencyPlot, NodePingPlot, NodeThroughputPlot
+from confman_tui.tui.nodes.plots import NodePlots
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean
@@ -29,9 +29,9 @@ from confman_tui.tui.widgets.lines import Lines
 
 _SHARED_ACTIONS = ("logs", "failures", "search", "fault", "revive", "kill", "pause", "isolate", "stop")
 """The dashboard's actions whose keys also work here."""
-_MIN_TIMELINE_ROWS = 2 + 2 * MIN_GRAPH_ROWS
-_TIMELINE_SHARE = 0.48
+_LANE_AND_AXIS_ROWS = 3
 _MIN_LOG_ROWS = 2
+_LOG_SHARE = 0.1
 _MARGINS = (4, 3)
 """The columns and rows that the header and the box's border, padding and scrollbar take."""
 
@@ -58,33 +58,46 @@ class _Text(Lines):
         return self.lines
 
 
+def _timeline_rows(graphs: int, rows_on_screen: int, spare_rows: int) -> int:
+    """Give the graphs the rows that the texts below them leave, or push those off the screen to stay readable."""
+    least = _LANE_AND_AXIS_ROWS + graphs * MIN_GRAPH_ROWS
+    readable = _LANE_AND_AXIS_ROWS + graphs * READABLE_GRAPH_ROWS
+    return max(least, min(readable, rows_on_screen), spare_rows)
+
+
 class NodeScreen(Dialog[None]):
     AUTO_FOCUS = "Box"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
         Binding("left", "app.step_node(-1)", "Previous node", show=False, priority=True),
         Binding("right", "app.step_node(1)", "Next node", show=False, priority=True),
+        Binding("plus", "zoom(True)", "Zoom in", show=False, id="zoom_in"),
+        Binding("minus", "zoom(False)", "Zoom out", show=False, id="zoom_out"),
         *(Binding(ACTIONS_BY_ID[id].key, f"shared({id!r})", show=False, id=id) for id in _SHARED_ACTIONS),
     ]
 
-    def __init__(self, node: str, window: TimeWindow, renderer: ChartRenderer) -> None:
+    def __init__(self, node: str, renderer: ChartRenderer) -> None:
         super().__init__()
-        self._window = window
+        self.window = TimeWindow(ZOOM_SPANS_S[-1])
+        """Not the dashboard's, which stays on a finished run."""
         self._header = Header()
         self._box = Box(id="node")
-        self._facts = _Text()
+        self._summary = _Text()
+        self._details = _Text()
         self._log = _Text()
-        self._lanes = Lanes(writes=False, terms=False, reads=False)
-        self.timeline = ClusterTimeline(window, renderer, lanes=self._lanes)
+        self._lanes = Lanes(writes=False, terms=False, reads=False, runs=True)
+        self.timeline = ClusterTimeline(self.window, renderer, lanes=self._lanes)
         self.timeline.can_focus = False
+        self._scrolls = False
         self._border_texts: object = None
         self.turn_to(node)
 
     def compose(self) -> ComposeResult:
         yield self._header
         with self._box:
-            yield self._facts
+            yield self._summary
             yield self.timeline
+            yield self._details
             yield self._log
 
     def on_mount(self) -> None:
@@ -95,8 +108,7 @@ class NodeScreen(Dialog[None]):
 
     def turn_to(self, node: str) -> None:
         self.node = node
-        self._load_plots: Sequence[TimePlot] = (NodeThroughputPlot(node), NodeLatencyPlot(node))
-        self._idle_plots: Sequence[TimePlot] = (NodePingPlot(node),)
+        self._plots = NodePlots(node)
         self._lanes.only_node = node
         self.timeline.reset_scales()
 
@@ -107,27 +119,34 @@ class NodeScreen(Dialog[None]):
         self._header.show(live)
         width, height = self.app.size - _MARGINS
         page = NodePage(frame, self.node, width, self.theme_styles)
-        facts = page.facts()
-        if height - len(facts) > _MIN_TIMELINE_ROWS + _MIN_LOG_ROWS:
-            facts.append(Content())
-        free_rows = height - len(facts) - _MIN_LOG_ROWS
-        timeline_rows = max(_MIN_TIMELINE_ROWS, min(free_rows, round(height * _TIMELINE_SHARE)))
+        summary = page.summary()
+        details = page.details()
+        rows_on_screen = height - len(summary)
+        spare_rows = rows_on_screen - len(details) - max(_MIN_LOG_ROWS, round(height * _LOG_SHARE))
+        self.timeline.plots = self._plots.shown(frame, spare_rows - _LANE_AND_AXIS_ROWS)
+        timeline_rows = _timeline_rows(len(self.timeline.plots), rows_on_screen, spare_rows)
         self.timeline.styles.height = timeline_rows
-        self._facts.show(facts)
-        self._log.show(page.log(max(_MIN_LOG_ROWS, height - timeline_rows - len(facts))))
-        self._update_border(frame, scrolls=timeline_rows + len(facts) + len(self._log.lines) > height)
+        self._summary.show(summary)
+        self._details.show(details)
+        log_rows = rows_on_screen - timeline_rows - len(details)
+        self._log.show(page.log(max(_MIN_LOG_ROWS, log_rows)))
+        self._scrolls = len(self._log.lines) > log_rows
+        self._update_border(frame)
 
-    def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
-        has_requests = frame.history.inside_nodes.requests(self.node, axis.start, axis.end)
-        self.timeline.plots = self._load_plots if has_requests else self._idle_plots
-        self.timeline.show(axis, frame.history)
+    def show_timeline(self, frame: Frame) -> None:
+        self.window.data_start = frame.history.earliest_time
+        self.timeline.show(self.window.axis(frame.now), frame.history)
+        self._update_border(frame)
 
-    def _update_border(self, frame: Frame, *, scrolls: bool) -> None:
+    def action_zoom(self, zoom_in: bool) -> None:
+        self.timeline.action_zoom(zoom_in)
+
+    def _update_border(self, frame: Frame) -> None:
         name = frame.state.names(self.node)
         address = clean(node_display_name(self.node), 60)
         title = address if name in address else f"{name} · {address}"
-        title += f" · graphs: {self._window.title}"
-        keys = (SCROLL, *self.border_keys) if scrolls else self.border_keys
+        title += f" · graphs: {self.window.title}"
+        keys = (SCROLL, *self.border_keys) if self._scrolls else self.border_keys
         if (title, keys) != self._border_texts:
             self._border_texts = (title, keys)
             self._box.border_title = Content(title)
@@ -148,5 +167,6 @@ class NodeScreen(Dialog[None]):
             await self.app.run_action(action)
 
     def action_copy_text(self) -> None:
-        lines = [self.node, *(line.plain.rstrip() for line in (*self._facts.lines, *self._log.lines))]
+        shown = (*self._summary.lines, *self._details.lines, *self._log.lines)
+        lines = [self.node, *(line.plain.rstrip() for line in shown)]
         cast(NodeHost, self.app).copy("\n".join(lines), f"{len(lines)} lines")

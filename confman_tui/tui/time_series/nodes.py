@@ -1,9 +1,11 @@
-"""Keeps each node's requests per second and, as far as they are read, its memory, disk space and some log lines."""
+"""Keeps each node's requests per second and, as far as they are read, its memory, CPU use, disk space, snapshots and
+some log lines."""
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from itertools import pairwise
 
 from confman_tui.cluster.node_logs import NodeLogLine
@@ -12,6 +14,7 @@ from confman_tui.core.node_log import LogLevel
 from confman_tui.measurement.sample import NodeSample, SecondSample
 from confman_tui.session.events import NodesSampled
 from confman_tui.tui.time_series.samples import has_a_rate
+from confman_tui.tui.time_series.snapshots import SnapshotStore
 
 MAX_READINGS = 4000
 """A little more than an hour."""
@@ -19,6 +22,8 @@ MAX_MARKS = 5000
 MAX_LAST_LINES = 40
 _MAX_READING_GAP_S = 35.0
 """A reading stands for the time since the one before, up to this long; a watch's recording has one every 30 s."""
+_MAX_CPU_GAP_S = 0.5
+"""A very short reading, as at the start of a run, is not reported. The next one stands for its time too."""
 
 
 class NodeStore:
@@ -27,6 +32,12 @@ class NodeStore:
         self._marks: deque[NodeLogLine] = deque(maxlen=MAX_MARKS)
         self._requests: deque[tuple[float, float, dict[str, NodeSample | None]]] = deque(maxlen=MAX_READINGS)
         self._last_lines: dict[str, deque[NodeLogLine]] = {}
+        self._cpu: deque[tuple[float, float, Mapping[str, float]]] = deque(maxlen=MAX_READINGS)
+        self.nodes_with_cpu: frozenset[str] = frozenset()
+        self.max_memory_bytes: dict[str, int] = {}
+        self.memory_before_first_run: Mapping[str, int | None] = {}
+        self._has_run_started = False
+        self.snapshots = SnapshotStore()
 
     @property
     def latest_usage(self) -> tuple[NodeUsage, ...]:
@@ -34,7 +45,22 @@ class NodeStore:
 
     def add(self, event: NodesSampled) -> None:
         self._readings.append((event.at, event.usage))
+        for usage in event.usage:
+            if usage.memory_bytes is not None:
+                self.max_memory_bytes[usage.node] = max(usage.memory_bytes, self.max_memory_bytes.get(usage.node, 0))
+        self.snapshots.add(event.snapshots)
         self.add_lines(event.lines)
+
+    def add_cpu(self, start: float, end: float, cores_by_node: Mapping[str, float]) -> None:
+        if self._cpu and 0 < start - self._cpu[-1][1] <= _MAX_CPU_GAP_S:
+            start = self._cpu[-1][1]
+        self._cpu.append((start, end, cores_by_node))
+        self.nodes_with_cpu = self.nodes_with_cpu.union(cores_by_node)
+
+    def begin_run(self) -> None:
+        if not self._has_run_started:
+            self._has_run_started = True
+            self.memory_before_first_run = {usage.node: usage.memory_bytes for usage in self.latest_usage}
 
     def add_lines(self, lines: Sequence[NodeLogLine]) -> None:
         self._marks.extend(line for line in lines if line.marked)
@@ -64,12 +90,21 @@ class NodeStore:
             if at > start and before < end:
                 yield from ((max(before, at - _MAX_READING_GAP_S), at, used) for used in usage if used.node == node)
 
+    def cpu(self, node: str, start: float, end: float) -> Iterator[tuple[float, float, float]]:
+        """Yield (start, end, cores) of the node's readings in this period."""
+        for began, ended, cores_by_node in self._cpu:
+            if ended > start and began < end and node in cores_by_node:
+                yield began, ended, cores_by_node[node]
+
     def marks(self, start: float, end: float) -> list[NodeLogLine]:
         return [line for line in self._marks if start <= line.at < end]
 
     def copy(self) -> NodeStore:
-        clone = NodeStore()
+        clone = copy(self)
         clone._readings, clone._marks = self._readings.copy(), self._marks.copy()
         clone._requests = self._requests.copy()
         clone._last_lines = {node: lines.copy() for node, lines in self._last_lines.items()}
+        clone._cpu = self._cpu.copy()
+        clone.max_memory_bytes = self.max_memory_bytes.copy()
+        clone.snapshots = self.snapshots.copy()
         return clone

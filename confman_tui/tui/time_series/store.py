@@ -123,16 +123,15 @@ class History:
                 self.reads.add(event)
             case events.MetricsScraped(scrape):
                 self.metrics.add(scrape)
-            case events.NodesSampled():
-                self.inside_nodes.add(event)
-            case events.UnsavedLinesRead(lines):
-                self.inside_nodes.add_lines(lines)
+            case events.NodesSampled() | events.GeneratorWatched() | events.UnsavedLinesRead():
+                self._record_inside_nodes(event)
             case events.StreamsSampled(second):
                 self._record_stream_graphs(second)
             case events.ScenarioStarted():
                 self.stream_graphs = ()
                 self.load_reported_until = event.at
                 self.timeline.waits.begin_run()
+                self.inside_nodes.begin_run()
                 self._record_scenario_start(event)
             case events.UsersChanged() | events.RateChanged():
                 self._record_load_change(event)
@@ -147,6 +146,17 @@ class History:
         self.inside_nodes.add_requests(sample, self.nodes)
         if self.load_reported_until is not None:
             self.load_reported_until = sample.end
+
+    def _record_inside_nodes(
+        self, event: events.NodesSampled | events.GeneratorWatched | events.UnsavedLinesRead
+    ) -> None:
+        match event:
+            case events.NodesSampled():
+                self.inside_nodes.add(event)
+            case events.GeneratorWatched(reading):
+                self.inside_nodes.add_cpu(reading.at - reading.seconds, reading.at, reading.node_cpu)
+            case events.UnsavedLinesRead(lines):
+                self.inside_nodes.add_lines(lines)
 
     def _record_stream_graphs(self, second: StreamSample) -> None:
         self.stream_graphs = () if second.silence_s is None else (WATCH_GRAPH,)

@@ -20,19 +20,14 @@ from confman_tui.session.events import (
     PhaseChanged,
     SampleRecorded,
     ScenarioStarted,
-    WindowClosed,
 )
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
-from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
 from confman_tui.tui.nodes.faults import fault_offers
-from confman_tui.tui.nodes.plots import NodeThroughputPlot
-from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.cards import NodeCard
 from tests.support import screen_story
 from tests.support.screen import open_screen
 from tests.support.screen_story import NODES
-from tests.support.stacked import plot_of, samples_of
 
 pytestmark = pytest.mark.heavy
 A, B, C = NODES
@@ -63,6 +58,13 @@ async def click_on(board, text):
 
 def words_of(board):
     return " ".join(board.text().split())
+
+
+async def copied_words(board):
+    copied = []
+    board.app.copy = lambda text, label: copied.append(text)
+    await board.press("c")
+    return " ".join(copied[0].split())
 
 
 async def injected(board):
@@ -101,10 +103,12 @@ async def test_enter_shows_all_of_one_node_and_nothing_of_the_others(tmp_path, s
         reply = ServerReply(Cause.ERROR_STATUS, B, 500, "[red]disk full", 3, now, now)
         await run_a_second(board, by_node={A: FAST, B: SLOW}, failed={reply.cause: 3}, server_replies=(reply,))
         own = ("6: follower", "req/s 7 ", "p99 419 ms", "500 [red]disk full", "memory 40 MB", "hello 6200")
-        assert [text for text in own if text not in words_of(board)] == []
-        assert board.text().index("req/s") < board.text().index("throughput · ")
+        assert "500 [red]disk full" in words_of(board)
+        words = await copied_words(board)
+        assert [text for text in own if text not in words] == []
         await board.press("left")
-        assert [text for text in own if text in words_of(board)] == []
+        words = await copied_words(board)
+        assert [text for text in own if text in words] == []
         await board.press("L")
         assert "log of :6100" in board.text()
         await board.press("escape", "escape")
@@ -143,10 +147,11 @@ async def test_what_an_outside_cluster_or_an_old_recording_lacks_is_not_zero(tmp
         await board.emit(screen_story.configuration(demo=False))
         await run_a_second(board)
         assert "/s" not in "".join(card_texts(board))
-        await board.press("tab", "enter", "f")
+        await board.press("tab", "enter")
         assert "not known by node" in board.text()
-        assert "memory is only known of nodes on this machine" in board.text()
+        assert "memory and CPU are only known of nodes on this machine" in board.text()
         assert "No log was read" in board.text()
+        await board.press("f")
         assert board.toasts() == [FAULTS_NOT_ALLOWED_TEXT]
 
 
@@ -210,18 +215,3 @@ async def test_a_partition_is_healed_from_either_end_and_not_offered_again(tmp_p
             offers = fault_offers(board.app.current_frame(), node)
             found = [(one.kind, one.nodes) for one in offers if one.kind in ("heal", "partition")]
             assert found == [("heal", (A,)), ("partition", other_link)]
-
-
-def test_a_nodes_graph_has_no_successes_during_write_downtime():
-    start = screen_story.START
-    history = History()
-    history.apply(screen_story.configuration())
-    history.apply(ScenarioStarted("write-10u", start, 10, 4.0, 100, 1024))
-    writes = [(start + 0.005 + number / 100, "PUT", 1.0, None) for number in range(400) if not 100 <= number < 250]
-    for sample in samples_of(start, 4, writes):
-        history.apply(SampleRecorded("write-10u", sample, A, 6))
-    history.apply(WindowClosed(screen_story.WriteWindow(start + 1, start + 2.5, 0.01)))
-    axis = TimeAxis(start, start + 4, start + 4)
-    rates = plot_of(NodeThroughputPlot(A), axis, history, columns=40).bars[0].values
-    assert not any(rates[11:24])
-    assert rates[27] == pytest.approx(100, rel=0.2)

@@ -1,0 +1,92 @@
+"""The node view's own graphs: memory, CPU, apply and fsync time, and snapshots."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
+from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
+from confman_tui.core.sizes import MB
+from confman_tui.measurement.saturation import GeneratorSample
+from confman_tui.session.events import GeneratorWatched, MetricsScraped, NodesSampled
+from confman_tui.tui.time_series.snapshots import MAX_SNAPSHOTS_PER_NODE, SnapshotStore
+from tests.support import screen_story
+from tests.support.screen import open_screen
+
+A, B, _ = screen_story.NODES
+
+
+async def use_for_two_seconds(board, memory_mb, *snapshots):
+    for _ in range(2):
+        board.clock.now += 1
+        now = board.clock.now
+        cpu = GeneratorSample(
+            at=now,
+            seconds=1.0,
+            machine_cpu=0.5,
+            program_cpu=0.1,
+            conductor_lag_s=0.0,
+            screen_lag_s=None,
+            node_cpu={A: 0.37},
+        )
+        board.session.emit(NodesSampled(now, (NodeUsage(A, memory_mb * MB, None),)), GeneratorWatched(cpu))
+    timings = NodeActivity(now - 2, now, applies=Durations(10, 25.0, 5.0, 10.0), flushes=Durations(2, 14.0, 5.0, 10.0))
+    usage = (NodeUsage(A, memory_mb * MB, None),)
+    await board.emit(
+        MetricsScraped(NodeScrape(A, now, activity=timings)), NodesSampled(now, usage, snapshots=snapshots)
+    )
+
+
+def words_of(board):
+    return " ".join(board.text().replace("─", "").replace("⠒", "").split())
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
+async def test_two_keys_show_whether_memory_came_back_and_the_longest_snapshot(tmp_path, size):
+    async with open_screen(tmp_path, size) as board:
+        await board.emit(replace(screen_story.configuration(), election_timeout_ms=(1000, 3000)))
+        await use_for_two_seconds(board, 140)
+        await board.after_a_run()
+        now = board.clock.now
+        await use_for_two_seconds(board, 310, LoggedSnapshot(A, now, 4.33, 127 * MB), LoggedSnapshot(A, now + 2, 0.1))
+        board.clock.now += 20
+        await use_for_two_seconds(board, 150)
+        await board.press("tab", "enter")
+        await board.drawn()
+        wanted = (
+            "memory · MB max 310 before the first run 140 in use 150",
+            "CPU · % of a core in use 37",
+            "snapshots 2 · longest 4.33 s, 127 MB · election timeout from 1 s",
+            "snapshot time",
+            *(("apply 2.5 fsync 7",) if size != (200, 50) else ("mean 2.5 max ≤ 10", "mean 7 max ≤ 10")),
+        )
+        assert [text for text in wanted if text not in words_of(board)] == [], board.text()
+        assert "•" in board.text()
+        assert "throughput" not in board.text()
+
+
+@pytest.mark.heavy
+async def test_what_a_node_has_not_reported_is_left_out(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.emit(replace(screen_story.configuration(demo=False), election_timeout_ms=None))
+        await use_for_two_seconds(board, 140, LoggedSnapshot(A, board.clock.now, 0.02), LoggedSnapshot(B, 0.0))
+        await board.press("tab", "enter")
+        await board.drawn()
+        assert "memory · MB max 140 in use 140" in words_of(board)
+        assert "longest 20 ms" in board.text()
+        assert "election timeout" not in board.text()
+        await board.press("right")
+        assert "1 · duration unknown" in board.text()
+        assert [
+            title for title in ("memory ·", "CPU ·", "apply", "fsync", "snapshot time") if title in board.text()
+        ] == []
+        assert "ping: " in board.text()
+
+
+def test_the_longest_snapshot_outlasts_the_bounded_history():
+    store = SnapshotStore()
+    store.add([LoggedSnapshot(A, 10.0, 4.0)])
+    store.add(LoggedSnapshot(A, 20.0 + second, 0.1) for second in range(MAX_SNAPSHOTS_PER_NODE))
+    assert store.between(A, 0.0, 15.0) == []
+    assert (store.counts[A], store.longest[A].seconds) == (MAX_SNAPSHOTS_PER_NODE + 1, 4.0)
