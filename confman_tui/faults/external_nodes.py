@@ -28,9 +28,11 @@ from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFail
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S
 from confman_tui.faults.local_nodes import processes_of
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
+from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
-from confman_tui.faults.own_processes.restarter import Restarter, why_not_startable
+from confman_tui.faults.own_processes.restarter import Restarter, start_caveat_of, why_not_startable
 from confman_tui.faults.own_processes.signal_reach import reach_warning
+from confman_tui.faults.own_processes.start_record import StartOutcome
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,
@@ -99,9 +101,12 @@ class ExternalNodes:
         self._refusals: dict[str, str] = {}
         """By its identity, why a process has failed its latest `check_signal`."""
         self._next_fault_s: dict[str, float | None] = {}
+        self._next_permit: dict[str, DrillPermit | None] = {}
+        self._permitted_restarts: dict[str, Undo] = {}
+        """By node, how to start the process again that a drill with a permit has ended."""
         self._restarted_by_guard: set[str] = set()
         self.restarter = Restarter(clock)
-        self.guard = Guard()
+        self.guard = Guard(self.restarter.note_started)
         self._lock = RLock()
         atexit.register(self.close)
 
@@ -114,13 +119,13 @@ class ExternalNodes:
             ended = self._ended_processes.get(node)
             return "" if ended is None else printable_line(shlex.join(ended.arguments), _MAX_COMMAND_LINE_CHARS)
         with self._lock:
-            self._shown_processes[node] = found = self._paused.get(node) or self._find_process(node)
+            self._shown_processes[node] = found = self._paused.get(node) or self.process_of(node)
             return f"pid {found.pid}: {found.command}"
 
     def check_signal(self, kind: FaultKind, node: str, endpoints: Sequence[str]) -> str:
         """Return a warning on what else the signal may reach, or "". Raises NotTheNodeError if the node's process is
         a tunnel or proxy or, without ``--allow-faults``, may be one."""
-        process = self._paused.get(node) or self._find_process(node)
+        process = self._paused.get(node) or self.process_of(node)
         listening = processes_of([endpoint for endpoint in endpoints if is_loopback(endpoint)])
         self._refusals.pop(process.identity, None)
         try:
@@ -149,9 +154,11 @@ class ExternalNodes:
 
     def start_caveat(self, node: str) -> str:
         """Return a sentence on what the node's last shown or killed process needs besides a start, or ""."""
-        process = self._shown_processes.get(node) or self._ended_processes[node]
-        is_vault = Path(process.arguments[0]).name in ("vault", "bao")
-        return "It starts sealed, unless it has auto-unseal." if is_vault else ""
+        return start_caveat_of(self._shown_processes.get(node) or self._ended_processes[node])
+
+    def is_restart_permitted(self, node: str) -> bool:
+        """Return whether the user has confirmed the node's next start already, with the drill that has ended it."""
+        return node in self._permitted_restarts
 
     def check_start_as_it_ran(self, node: str) -> None:
         """Raise FaultRefusedError unless the node's killed process can be started again now."""
@@ -162,15 +169,19 @@ class ExternalNodes:
         """Start the guard and find the node's process, which together take up to a few hundred ms."""
         with self._lock, suppress(FaultRefusedError):
             self.guard.start()
-            if self._methods.signals or node in self._shown_processes:
-                self._cached_lookups[node] = (monotonic(), self._find_process(node))
+            if self._methods.once_confirmed.signals:
+                self._cached_lookups[node] = (monotonic(), self.process_of(node))
 
-    def limit_next_fault(self, node: str, seconds: float | None) -> None:
-        """Say how long the node's next fault may last; None: until it is undone, and a kill is not undone at exit."""
+    def limit_next_fault(self, node: str, seconds: float | None, permit: DrillPermit | None = None) -> None:
+        """Say how long the node's next fault may last; None: until it is undone, and a kill is not undone at exit.
+        With a ``permit``, that fault may hit only a process that it covers."""
         self._next_fault_s[node] = seconds
+        self._next_permit[node] = permit
 
     def move_deadline(self, node: str, lasting_fault: FaultKind, at: float) -> None:
         """Tell the guard when to undo a fault that has taken effect; an infinite time takes the deadline away."""
+        if at == inf and lasting_fault is FaultKind.KILL:
+            self._permitted_restarts.pop(node, None)
         monotonic_at = None if at == inf else monotonic() + at - self._clock()
         self.guard.move_deadline(Deadline(node, lasting_fault, monotonic_at))
 
@@ -248,6 +259,9 @@ class ExternalNodes:
 
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
+        permitted = self._permitted_restarts.pop(node, None)
+        if permitted is not None and permitted.start is not None:
+            return self._have_guard_start(node, permitted)
         if self._methods.starts_as_it_ran:
             self.check_start_as_it_ran(node)
             return self.restarter.start(node)
@@ -257,7 +271,16 @@ class ExternalNodes:
         self._restarted_by_guard.discard(node)
         if must_be_down and not was_restarted and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
-        return self._run_command(FaultKind.RESTART, node)
+        command = self._run_command(FaultKind.RESTART, node)
+        if permitted is not None:
+            self.restarter.follow_command(node, command)
+        return command
+
+    def _have_guard_start(self, node: str, undo: Undo) -> FaultCommand:
+        """The guard would start the node at its deadline or at exit too. If only it does, the node starts once."""
+        task = Task(node, undo=undo, ends_fault=FaultKind.KILL, is_undo=True, starts_as_it_ran=True)
+        done = self.guard.submit(task)
+        return self.restarter.start(node, lambda: StartOutcome(done.result().pid, done.result().problem))
 
     def close(self) -> tuple[UndoFailed, ...]:
         """End the guard process, which undoes the lasting faults. May take seconds; returns the failures."""
@@ -271,7 +294,7 @@ class ExternalNodes:
 
     # -- processes
 
-    def _find_process(self, node: str) -> ListeningProcess:
+    def process_of(self, node: str) -> ListeningProcess:
         found = find_listener(node, self._nodes)
         refuse_known_forwarder(node, found.pid)
         return found
@@ -282,22 +305,35 @@ class ExternalNodes:
             return paused
         since, found = self._cached_lookups.pop(node, (-inf, None))
         if found is None or monotonic() - since > PROCESS_LOOKUP_VALID_S:
-            found = self._find_process(node)
+            found = self.process_of(node)
         if found.identity in self._refusals:
             raise NotTheNodeError(self._refusals[found.identity])
         shown = self._shown_processes.pop(node, None)
-        if shown is not None and shown.identity != found.identity:
+        if (permit := self._next_permit.get(node)) is not None:
+            self.check_permit(permit, node, found)
+        elif shown is not None and shown.identity != found.identity:
             raise FaultRefusedError(
                 f"nothing was done: pid {found.pid} listens on port {port_of(node)} now, not pid {shown.pid} as shown"
             )
         return found
 
+    def check_permit(self, permit: DrillPermit, node: str, process: ListeningProcess) -> None:
+        """Raise FaultRefusedError unless the drill may signal this process. ``--allow-faults`` covers any."""
+        if not (permit.lists(node, process) or self.restarter.has_started(node, process) or self._methods.signals):
+            raise FaultRefusedError(
+                f"pid {process.pid} listens on port {port_of(node)} now, and you have not allowed a signal to it"
+            )
+
     def _end_process(self, kind: FaultKind, node: str, process: ListeningProcess) -> None:
         if self._methods.starts_as_it_ran:
             self.restarter.remember(node, process.pid)
+        if self._starts_by_permit(node) and (why := self.restarter.why_never(node)):
+            raise FaultRefusedError(f"pid {process.pid} was left alone, since it could not be started again: {why}")
         task = self._task(kind, node, process)
         if task.lasting_fault is not None:
             self.guard.submit(task)
+        if self._next_permit.get(node) is not None:
+            self._permitted_restarts[node] = task.undo
         was_signalled = False
         try:
             was_signalled = process.send_signal(signal.Signals[f"SIG{kind.traits.signal}"])
@@ -306,6 +342,10 @@ class ExternalNodes:
                 self.move_deadline(node, FaultKind.KILL, inf)
         if not was_signalled:
             raise FaultRefusedError(f"pid {process.pid} exited unexpectedly before it could be {PAST_TENSE[kind]}")
+
+    def _starts_by_permit(self, node: str) -> bool:
+        """Return whether the node's next kill or stop is to be undone by starting it as it ran."""
+        return self._methods.starts_as_it_ran and self._next_permit.get(node) is not None
 
     def _cancel_resume_at_exit(self, node: str) -> None:
         del self._paused[node]
@@ -345,6 +385,8 @@ class ExternalNodes:
         signalled = Undo() if process is None else Undo(pid=process.pid, identity=process.identity)
         if kind is FaultKind.PAUSE and process is not None:
             return signalled
+        if kind.ends_process and self._starts_by_permit(node):
+            return replace(signalled, start=self.restarter.record_of(node))
         log_path = self._restart_log(node) if kind.ends_process else ""
         undo = UNDONE_BY[kind]
         return replace(
@@ -365,7 +407,8 @@ class ExternalNodes:
                 is_shared=self._methods.is_shared(kind),
             )
         seconds = self._next_fault_s.pop(node, None)
-        has_planned_restart = kind.ends_process and seconds is not None and FaultKind.RESTART in self._methods.commands
+        can_restart = FaultKind.RESTART in self._methods.commands or self._starts_by_permit(node)
+        has_planned_restart = kind.ends_process and seconds is not None and can_restart
         if not (kind in REQUIRED_UNDO or has_planned_restart):
             return task
         undo_after_s = None if seconds is None else seconds + _FALLBACK_MARGIN_S.get(kind, _MIN_FALLBACK_MARGIN_S)

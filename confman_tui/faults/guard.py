@@ -9,6 +9,7 @@ import os
 import shlex
 import threading
 from collections import deque
+from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
 from time import monotonic
@@ -23,6 +24,7 @@ from confman_tui.core.secret import Secret, known_secrets
 from confman_tui.core.supervision import start_thread
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.own_processes.start_record import StartRecord
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
 
 GUARD_MODULE = "confman_tui.faults.guard_process"
@@ -40,7 +42,7 @@ class Begin(msgspec.Struct, frozen=True, tag=True):
 
 
 class Undo(msgspec.Struct, frozen=True):
-    """How to end a lasting fault: run `argv` or, if that is empty, send SIGCONT to `pid`."""
+    """How to end a lasting fault: start the node from `start`, or run `argv`, or else send SIGCONT to `pid`."""
 
     argv: tuple[str, ...] = ()
     pid: int = 0
@@ -51,6 +53,8 @@ class Undo(msgspec.Struct, frozen=True):
     """The output file, if the command is a restart."""
     is_shared: bool = False
     """Whether the restart command is the same for all nodes."""
+    start: StartRecord | None = None
+    """How the signalled process ran, if the user has allowed a drill to start it again in that way."""
 
 
 class Task(msgspec.Struct, frozen=True, tag=True):
@@ -74,6 +78,8 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     """Whether the task does nothing but end ``ends_fault``, and so is left out if the guard has done that."""
     is_shared: bool = False
     """Whether the restart command is the same for all nodes."""
+    starts_as_it_ran: bool = False
+    """Whether the task is to carry out `undo`, which has a `Undo.start`, now."""
 
 
 class Deadline(msgspec.Struct, frozen=True, tag=True):
@@ -95,6 +101,19 @@ class Done(msgspec.Struct, frozen=True, tag=True):
     problem: str
     """What went wrong, worded to complete the sentence "the command …"; empty on success."""
     at: float = 0.0
+    pid: int = 0
+    """The new process, if the task has started the node as it ran."""
+
+
+class NodeStarted(msgspec.Struct, frozen=True, tag=True):
+    """The guard's report that it has started a node as it ran: on request, at a deadline or at exit."""
+
+    node: str
+    pid: int
+
+    @property
+    def warning_text(self) -> str:
+        return f"{self.node} was started again, and has the new pid {self.pid}"
 
 
 class UndoBegan(msgspec.Struct, frozen=True, tag=True):
@@ -119,13 +138,14 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 
-Report = Done | UndoBegan | UndoFailed | Ping
+Report = Done | NodeStarted | UndoBegan | UndoFailed | Ping
 
 
 class Guard:
     """Starts the guard process on demand and sends it tasks. Thread-safe."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_node_started: Callable[[str, int], None] = lambda node, pid: None) -> None:
+        self._on_node_started = on_node_started
         self._process: ChildProcess | None = None
         self._listener: threading.Thread | None = None
         self._tasks: dict[int, tuple[Task, Future[Done]]] = {}
@@ -177,7 +197,7 @@ class Guard:
             self._tasks[task.number] = task, future
             if task.lasting_fault is not None:
                 self._lasting_faults[task.node, task.lasting_fault] = task
-            if task.log_path:
+            if task.log_path or task.starts_as_it_ran:
                 self._forget(task.node, FaultKind.KILL)
             try:
                 self._process.send(task)
@@ -240,6 +260,8 @@ class Guard:
         match report:
             case Ping():
                 self._pinged.set()
+            case NodeStarted():
+                self._on_node_started(report.node, report.pid)
             case UndoBegan():
                 self._begun_undos.append(report)
             case UndoFailed():

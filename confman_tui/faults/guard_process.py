@@ -21,10 +21,13 @@ from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.core.machine.processes import still_runs
 from confman_tui.core.secret import remember
 from confman_tui.core.supervision import reporting_unexpected, start_thread
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.commands.running import run_command
 from confman_tui.faults.commands.shared_restart import SharedRestart
-from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
+from confman_tui.faults.guard import Begin, Deadline, Done, NodeStarted, Ping, Report, Task, Undo, UndoBegan, UndoFailed
 from confman_tui.faults.local_process import accepts_connections
+from confman_tui.faults.own_processes.restarter import run_starter, why_not_startable_now
+from confman_tui.faults.own_processes.start_record import StartOutcome
 from confman_tui.settings.faults.kinds import FaultKind
 
 COMMAND_TIMEOUT_S = 30.0
@@ -33,6 +36,8 @@ UNDO_ATTEMPTS_AT_EXIT = 3
 SHUTDOWN_WAIT_AT_EXIT_S = 20.0
 """How long after a kill or stop the guard waits, at its exit, for the node to go down before it restarts the node."""
 _SHUTDOWN_CHECK_EVERY_S = 0.2
+_PORT_RELEASE_S = 2.0
+"""A process counts as ended with its main thread, while its other threads may hold its port a little longer."""
 
 
 class _LastingFault(msgspec.Struct):
@@ -74,7 +79,10 @@ class _NodeGuard:
             return
         own_undo = None if task.ends_fault is None else self._own_undos.pop(task.ends_fault, None)
         if own_undo is not None and task.is_undo:
-            self._report(Done(task.number, own_undo.problem, own_undo.at))
+            self._report(Done(task.number, own_undo.problem, own_undo.at, own_undo.pid))
+        elif task.starts_as_it_ran:
+            self._faults.pop(FaultKind.KILL, None)
+            self._report(self._undo_with_outcome(task))
         elif task.log_path:
             self._faults.pop(FaultKind.KILL, None)
             self._restart(task.node, task, lambda problem: self._report_done(task, problem))
@@ -142,9 +150,8 @@ class _NodeGuard:
     def _undo_overdue(self, kind: FaultKind, fault: _LastingFault) -> None:
         fault.deadline = inf
         self._report(UndoBegan(fault.task.node, kind, monotonic()))
-        problem = self._undo(fault.task)
-        self._own_undos[kind] = Done(fault.task.number, problem, monotonic())
-        if kind is FaultKind.KILL or not problem:
+        done = self._own_undos[kind] = self._undo_with_outcome(fault.task)
+        if kind is FaultKind.KILL or not done.problem:
             del self._faults[kind]
 
     # -- at the exit
@@ -177,9 +184,33 @@ class _NodeGuard:
         """Return the faults with a restart last: a paused process can't finish its shutdown."""
         return sorted(self._faults.items(), key=lambda item: item[0] is FaultKind.KILL)
 
+    def _undo_with_outcome(self, task: Task) -> Done:
+        if task.undo.start is None:
+            problem = self._undo(task)
+            return Done(task.number, problem, monotonic())
+        outcome = self._start_as_it_ran(task.node, task.undo)
+        return Done(task.number, outcome.problem, monotonic(), outcome.pid)
+
+    def _start_as_it_ran(self, node: str, undo: Undo) -> StartOutcome:
+        """Start the node once its old process has ended. A drill that is stopped may ask right after its signal."""
+        assert undo.start is not None
+        _wait_while(lambda: _is_running(undo), SHUTDOWN_WAIT_AT_EXIT_S)
+        _wait_while(lambda: accepts_connections(node), _PORT_RELEASE_S)
+        if _is_running(undo):
+            return StartOutcome(problem="the node's process has not ended")
+        if why := why_not_startable_now(node, undo.start):
+            return StartOutcome(problem=why)
+        outcome = run_starter(undo.start)
+        if not outcome.problem:
+            self._report(NodeStarted(node, outcome.pid))
+        return outcome
+
     def _undo(self, task: Task) -> str:
         """Undo the fault of ``task``, and return an error text; empty on success. A restart gets only one attempt."""
         undo = task.undo
+        if undo.start is not None:
+            problem = self._start_as_it_ran(task.node, undo).problem
+            return problem and f"can't be run: {printable_line(problem)}"
         if undo.log_path:
             problems: list[str] = []
             self._restart(task.node, undo, problems.append).join(COMMAND_TIMEOUT_AT_EXIT_S)
@@ -212,6 +243,12 @@ class _NodeGuard:
         return start_thread(lambda: on_end(run()), name=f"restart of {node}")
 
 
+def _wait_while(condition: Callable[[], bool], timeout_s: float) -> None:
+    deadline = monotonic() + timeout_s
+    while condition() and monotonic() < deadline:
+        sleep(_SHUTDOWN_CHECK_EVERY_S)
+
+
 def _is_running(undo: Undo) -> bool:
     """Return whether the process that was signalled is known, and has not ended."""
     return bool(undo.pid) and still_runs(undo.pid, undo.identity) is not False
@@ -220,6 +257,8 @@ def _is_running(undo: Undo) -> bool:
 def _needs_no_restart(fault: _LastingFault) -> bool:
     """Return whether a supervisor has restarted a signalled node, or a failed command has left the node running."""
     may_be_up = bool(fault.task.undo.pid) or (fault.has_failed and not fault.is_confirmed)
+    if fault.task.undo.start is not None:
+        _wait_while(lambda: accepts_connections(fault.task.node), _PORT_RELEASE_S)
     return may_be_up and accepts_connections(fault.task.node)
 
 
@@ -266,11 +305,11 @@ class GuardProcess:
         return self._nodes[node]
 
     def _report(self, message: Report) -> None:
-        """Send a message to the parent program. If that has exited, a failed undo is printed instead."""
+        """Send a message to the parent program. If that has exited, a failed undo or a new pid is printed instead."""
         with self._send_lock, suppress(OSError):
             send(STDOUT, message)
             return
-        if isinstance(message, UndoFailed):
+        if isinstance(message, UndoFailed | NodeStarted):
             with suppress(OSError):
                 os.write(self._terminal, f"\r\nconfman-tui: {message.warning_text}\r\n".encode())
 

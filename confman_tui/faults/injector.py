@@ -15,6 +15,7 @@ from confman_tui.faults.control import FaultRefusedError, LocalClusterControl, N
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
+from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.refusals import why_fault_refused, why_not_allowed, why_undo_refused
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultInjectionMethods
@@ -25,7 +26,7 @@ from confman_tui.settings.faults.kinds import (
     format_fault,
 )
 
-_HANGING_CLIENTS_WARNING = (
+HANGING_CLIENTS_WARNING = (
     "This can hurt the cluster's other clients far more than a kill: their connections stay open, so they keep "
     "sending requests to this node until they time out."
 )
@@ -47,6 +48,8 @@ class FaultPlan:
     removes_quorum: bool = False
     commands: tuple[str, ...] = ()
     """The command lines of the fault and its undo, in order."""
+    permit: DrillPermit | None = None
+    """What the user allows by confirming the plan of a drill on their own nodes."""
 
 
 class FaultInjector:
@@ -105,20 +108,28 @@ class FaultInjector:
                 return self._preview_undo(kind, node)
             risk = self.quorum_risk(kind, node, peer)
             target = self._control_for(kind).describe(node, kind, peer)
-            signalled = self._nodes_without_command(kind) if by_key else None
+            signalled = self.nodes_without_command(kind) if by_key else None
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
             warnings += filter(None, [self.check_signal(kind, node)])
             undo_line, undo_warning = self._describe_undo(UNDONE_BY[kind], node, peer, signalled)
             warnings += filter(None, [undo_warning])
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.is_local_cluster:
-                warnings.append(_HANGING_CLIENTS_WARNING)
+                warnings.append(HANGING_CLIENTS_WARNING)
             by_command = kind in self.fault_methods.commands
             confirm = bool(risk) or not self.fault_methods.is_local_cluster or by_command
             lines = (self.confirmation_line(kind, node, target, peer), undo_line)
             return FaultPlan(node, kind, confirm, " ".join(warnings), bool(risk), lines)
 
-    def _nodes_without_command(self, kind: FaultKind) -> ExternalNodes | None:
+    def check_key_fault(self, kind: FaultKind, node: str) -> None:
+        """Raise FaultRefusedError if the node's state would refuse this fault to a key."""
+        with self._lock:
+            self._check(kind, node, "", by_key=True)
+
+    def is_restart_permitted(self, node: str) -> bool:
+        return self.external_nodes is not None and self.external_nodes.is_restart_permitted(node)
+
+    def nodes_without_command(self, kind: FaultKind) -> ExternalNodes | None:
         """Return the user's nodes if the dashboard does this to their processes itself."""
         methods = self.fault_methods
         return self.external_nodes if methods.asks_user and kind not in methods.commands else None
@@ -145,7 +156,7 @@ class FaultInjector:
 
     def why_no_restart_by_key(self, fault: Fault) -> str:
         """Return a clause that says why the dashboard can't start the node that this fault has ended, or ""."""
-        if not fault.kind.ends_process or (external := self._nodes_without_command(FaultKind.RESTART)) is None:
+        if not fault.kind.ends_process or (external := self.nodes_without_command(FaultKind.RESTART)) is None:
             return ""
         if any(cycle.fault.kind.affects_links for cycle in self.log.awaiting_undo(fault.node)):
             return ""  # the key is still needed to heal it
@@ -164,7 +175,8 @@ class FaultInjector:
 
     def _preview_undo(self, kind: FaultKind, node: str) -> FaultPlan:
         """Return an undo's plan. Only a start without a command needs a confirmation."""
-        if kind is not FaultKind.RESTART or (external := self._nodes_without_command(kind)) is None:
+        external = self.nodes_without_command(kind)
+        if kind is not FaultKind.RESTART or external is None or self.is_restart_permitted(node):
             return FaultPlan(node, kind, False, "", commands=(self.confirmation_line(kind, node),))
         external.check_start_as_it_ran(node)
         line = f"{kind} {self.short_name(node)} as it ran: {external.describe(node, kind)}"
@@ -246,18 +258,23 @@ class FaultInjector:
         peer: str = "",
         time_limit: FaultDuration | None = None,
         by_key: bool = False,
+        permit: DrillPermit | None = None,
     ) -> Fault:
         """Inject a fault or an undo. ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction
         (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum, and
-        ``by_key`` only if the user has accepted the `preview` for a key."""
+        ``by_key`` only if the user has accepted the `preview` for a key. A fault with a ``permit`` needs a
+        ``time_limit``, since the guard undoes only such a kill."""
+        if permit is not None and not permit.allows(kind, node):
+            raise FaultRefusedError(f"{self.short_name(node)} was not among the nodes that you allowed to {kind}")
+        is_confirmed = by_key or permit is not None or (kind is FaultKind.RESTART and self.is_restart_permitted(node))
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             may_take_last = self.fault_methods.is_local_cluster and by != BY_USER and not keep_quorum
-            self._check(kind, node, peer, may_take_last=may_take_last, by_key=by_key)
+            self._check(kind, node, peer, may_take_last=may_take_last, by_key=is_confirmed)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
                 raise FaultRefusedError(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: {risk}")
             if self.external_nodes is not None and self.is_guarded(kind):
-                self.external_nodes.limit_next_fault(node, None if time_limit is None else time_limit.seconds)
+                self.external_nodes.limit_next_fault(node, None if time_limit is None else time_limit.seconds, permit)
             try:
                 request = self._apply(kind, node, by, amount, peer)
             except FaultRefusedError as error:

@@ -66,9 +66,14 @@ def leftover_data_text(connection: ClusterConnection | None) -> str:
 
 
 def impaired_nodes_text(injector: FaultInjector) -> str:
-    """Return a sentence on each of the user's nodes that a fault impairs, with the command that restores it, or ""."""
+    """Return a sentence on each of the user's nodes that a fault impairs, with the command that restores it, and on
+    each that has a new pid; or ""."""
     cycles = [cycle for cycle in injector.log.cycles if injector.is_guarded(cycle.fault.kind)]
-    return "; ".join(_impaired_node_text(injector, cycle) for cycle in cycles if _may_be_in_force(cycle))
+    texts = [_impaired_node_text(injector, cycle) for cycle in cycles if _may_be_in_force(cycle)]
+    if injector.external_nodes is not None:
+        started = list(injector.external_nodes.restarter.started.values())
+        texts += [f"{process.node} has the new pid {process.pid}" for process in started if not process.has_ended()]
+    return "; ".join(texts)
 
 
 def _may_be_in_force(cycle: FaultCycle) -> bool:
@@ -84,7 +89,9 @@ def _may_be_in_force(cycle: FaultCycle) -> bool:
 def _impaired_node_text(injector: FaultInjector, cycle: FaultCycle) -> str:
     kind = cycle.fault.kind
     state = "down" if kind.ends_process else PAST_TENSE[kind]
-    is_restart_planned = cycle.time_limit is not None and FaultKind.RESTART in injector.fault_methods.commands
+    has_restart_command = FaultKind.RESTART in injector.fault_methods.commands
+    is_starting = cycle.undo is not None or injector.is_restart_permitted(cycle.node)
+    is_restart_planned = cycle.time_limit is not None and (has_restart_command or is_starting)
     is_being_restored = not kind.ends_process or (is_restart_planned and not cycle.undo_error)
     advice = injector.recovery_advice(cycle)
     if not is_being_restored:

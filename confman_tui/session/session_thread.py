@@ -18,9 +18,11 @@ from confman_tui.core import event_loop
 from confman_tui.core.clock import now
 from confman_tui.core.event_loop import start_task
 from confman_tui.core.supervision import start_thread
-from confman_tui.faults.confirmation import preview_drill, preview_undo_all
+from confman_tui.faults.confirmation import preview_undo_all
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.drill_question import drill_question
 from confman_tui.faults.injector import FaultInjector, FaultPlan
+from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
@@ -253,10 +255,10 @@ class SessionThread:
     def run_scenarios(self, names: Sequence[str]) -> None:
         self._post(ActivityRunner.run_or_queue_scenarios, tuple(names))
 
-    def drill(self, kind: str, rounds: int) -> None:
+    def drill(self, kind: str, rounds: int, permit: DrillPermit | None = None) -> None:
         def work(session: Session) -> Coroutine[Any, Any, object]:
             session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
-            return run_drill(session)
+            return run_drill(session, permit=permit)
 
         self._post(ActivityRunner.begin, Activity("the drill", work))
 
@@ -351,7 +353,7 @@ class SessionThread:
         return preview_undo_all(self._injector())
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
-        return preview_drill(self._injector(), kind, rounds)
+        return drill_question(self._injector(), kind, rounds)
 
     def _injector(self) -> FaultInjector:
         cluster = self._connection

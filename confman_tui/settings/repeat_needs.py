@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from confman_tui.core.secret import HIDDEN
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.kinds import FaultKind, fault_kind_of_drill
 from confman_tui.settings.faults.schedule import FaultStep, Schedule, parse
 from confman_tui.settings.options import BY_NAME, Settings
 
@@ -45,15 +45,26 @@ def with_permissions_for(steps: Schedule, settings: Settings) -> Settings:
 
 
 def lacks_allow_faults(settings: Settings) -> bool:
-    return _lacks_signals(_steps_of(settings), FaultInjectionMethods.from_settings(settings))
+    methods = FaultInjectionMethods.from_settings(settings)
+    if settings.traits.runs_fault_rounds:
+        kind = fault_kind_of_drill(settings.fault)
+        return bool(kind.traits.signal and methods.why_unsupported(kind))
+    return _lacks_signals(_steps_of(settings), methods)
+
+
+def _drill_lacks_restart(settings: Settings, methods: FaultInjectionMethods) -> bool:
+    """Return whether it is a drill whose nodes the dashboard has started as they ran, which no command can."""
+    if not (settings.traits.runs_fault_rounds and lacks_allow_faults(settings)):
+        return False
+    return fault_kind_of_drill(settings.fault).ends_process and bool(methods.why_unsupported(FaultKind.RESTART))
 
 
 def _missing_permissions(settings: Settings) -> Iterator[RepeatNeed]:
     methods = FaultInjectionMethods.from_settings(settings)
     steps = _steps_of(settings)
-    if _lacks_signals(steps, methods):
+    if lacks_allow_faults(settings):
         yield RepeatNeed.ALLOW_FAULTS
-    if _lacks_restart(steps, methods):
+    if _lacks_restart(steps, methods) or _drill_lacks_restart(settings, methods):
         yield RepeatNeed.RESTART_CMD
     has_faults = bool(steps) or settings.traits.runs_fault_rounds
     if has_faults and methods.injects_by_command and not settings.yes:

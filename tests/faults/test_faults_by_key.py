@@ -89,7 +89,7 @@ def test_a_key_shows_the_process_and_the_signal_each_time_and_the_exit_resumes(c
     assert process.status() != psutil.STATUS_STOPPED
 
 
-def test_drills_schedules_and_other_front_ends_still_need_the_flag(cluster):
+def test_unconfirmed_drills_schedules_and_other_front_ends_still_need_the_flag(cluster):
     cluster.start()
     for attempt in (
         lambda: preview_drill(cluster.injector(), "kill", 1),

@@ -155,6 +155,22 @@ def test_faults_by_key_on_the_users_nodes_are_accepted_with_what_is_said_to_add(
     assert (again.faults, needs_of(again)) == (faults_by_key, "")
 
 
+@pytest.mark.parametrize(
+    ("flags", "needs"),
+    [
+        ("--fault kill", "allow_faults restart_cmd"),
+        ("--fault rolling-restart", "allow_faults restart_cmd"),
+        ("--fault pause", "allow_faults"),
+        ("--fault kill --restart-cmd 'run {port}'", "allow_faults"),
+    ],
+)
+def test_a_drill_that_was_confirmed_in_the_dashboard_is_accepted_with_what_is_said_to_add(flags, needs):
+    drill = replace(settings_of(f"{_OWN} {flags}"), command="drill")
+    assert needs_of(drill) == needs
+    added = [word for need in needs.split() for word in _ADDED[need]]
+    assert needs_of(settings_of([*repeat_command(drill)[1:], *added])) == ""
+
+
 @pytest.mark.parametrize("command", ["bench", "drill", "sweep", "capacity"])
 @pytest.mark.parametrize(
     "flags",

@@ -107,7 +107,7 @@ class FakeSession:
     def revive(self, *, if_any: bool = False, confirmed: Sequence[str] = ()) -> None:
         self.calls.append(("revive", *confirmed))
 
-    def drill(self, kind: str, rounds: int) -> None:
+    def drill(self, kind: str, rounds: int, permit: object = None) -> None:
         self.calls.append(("drill", kind, rounds))
 
     def skip_checks(self) -> None:

@@ -318,17 +318,12 @@ _SIGNALS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.STOP)
     [
         (replace(screen_story.configuration(), demo=False, faults=()), "start with --fault-cmd", "--fault-cmd"),
         (
-            replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS),
-            "start with --allow-faults",
-            "--allow-faults",
-        ),
-        (
             ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0),
             "at least three voters, not 2",
             "at least three voters",
         ),
     ],
-    ids=["remote", "only by key", "two"],
+    ids=["remote", "two"],
 )
 async def test_the_drill_is_not_offered_where_it_is_refused(change, why, needed, tmp_path):
     async with open_screen(tmp_path) as board:
@@ -827,7 +822,7 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
 async def test_a_start_without_a_restart_command_is_confirmed_first(answer, calls, tmp_path):
     node = screen_story.NODES[0]
     async with open_screen(tmp_path) as board:
-        await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS))
+        await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS))
         assert "k kill leader" in board.text()
         await board.emit(FaultCaused(Fault(FaultKind.KILL, node, screen_story.START + 3)))
         board.session.undos = [FaultPlan(node, FaultKind.RESTART, True, "", commands=("as it ran: etcd --name a",))]
@@ -842,7 +837,7 @@ async def test_a_start_without_a_restart_command_is_confirmed_first(answer, call
 @pytest.mark.parametrize("why", ["", "it writes to a terminal; start it again in its terminal"])
 async def test_a_restart_is_offered_only_if_it_is_possible(why, tmp_path):
     async with open_screen(tmp_path) as board:
-        await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS))
+        await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS))
         await board.emit(FaultCaused(Fault(FaultKind.KILL, screen_story.NODES[0], screen_story.START + 3), why))
         assert ("r restart" in board.text()) == (not why)
         await board.press("r")

@@ -19,6 +19,7 @@ from confman_tui.faults.deadlines import UndoDeadlines
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTransition
+from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.statements import FaultCommandStarted, NodeStartedAgain
@@ -78,11 +79,20 @@ class FaultTracker:
         peer: str = "",
         time_limit: FaultDuration | None = None,
         by_key: bool = False,
+        permit: DrillPermit | None = None,
     ) -> Fault:
         """Request a fault or an undo. ``amount`` is a delay in seconds or a loss fraction, and ``peer`` the other end
         of a partition. With ``keep_quorum``, a fault that would cost the quorum is refused."""
         request = self.injector.inject(
-            kind, node, by, amount, keep_quorum=keep_quorum, peer=peer, time_limit=time_limit, by_key=by_key
+            kind,
+            node,
+            by,
+            amount,
+            keep_quorum=keep_quorum,
+            peer=peer,
+            time_limit=time_limit,
+            by_key=by_key,
+            permit=permit,
         )
         if self._deadlines is not None and time_limit is not None and self.injector.is_guarded(kind):
             self._deadlines.add(self.log.cycles[-1])
@@ -205,7 +215,8 @@ class FaultTracker:
         ]
 
     def left_down_findings(self) -> list[Finding]:
-        """Return a finding for each node whose process this program ended and that is not running again."""
+        """Return a finding for each node whose process this program ended and that is not running again. A node
+        that the guard is about to start as it ran is left out: the guard reports how that goes."""
         return [
             Finding.of_statement(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
@@ -214,6 +225,7 @@ class FaultTracker:
             for cycle in self.log.unrecovered()
             if cycle.fault.kind.ends_process and not cycle.in_verdict
             if cycle.needs_undo or cycle.node not in self.log.view.responding
+            if not self.injector.is_restart_permitted(cycle.node)
         ]
 
     def left_running_findings(self) -> list[Finding]:

@@ -18,6 +18,7 @@ from confman_tui.elections.election import Election
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.model import ScenarioResult
@@ -43,7 +44,7 @@ LOAD_STARTUP_S = 0.5
 """How long it takes until all users have started and their writes are observed."""
 
 
-async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillResult | None:
+async def run_drill(session: Session, warmup_s: float = 0.0, permit: DrillPermit | None = None) -> DrillResult | None:
     """Run the drill, with ``warmup_s`` seconds of warm-up before its first round, and write its files; None if it was
     stopped before it began. Raises UsageError for an impossible fault or user count, and ClusterError if there is no
     leader, a node is down, or seeding fails."""
@@ -58,7 +59,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillResult | No
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
         )
     session.stops.begin_activity()
-    plan = await _plan_drill(session)
+    plan = await _plan_drill(session, permit)
     run = await _prepare_load(session, warmup_s)
     ended: DrillResult | None = None
     if run is not None and await run.streams.start(session.stops.activity):
@@ -91,12 +92,12 @@ async def _prepare_load(session: Session, warmup_s: float) -> ScenarioRun | None
     return None if session.stopping() else run
 
 
-async def _plan_drill(session: Session) -> DrillPlan:
+async def _plan_drill(session: Session, permit: DrillPermit | None) -> DrillPlan:
     """Plan the drill before the first write. Raises UsageError or ClusterError if it is impossible or unsafe."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
-    plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s)
+    plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s, permit=permit)
     plan = replace(plan, power_cut=settings.fault == POWER_CUT).allowing_elections_of(settings.election_wait_s)
-    if why := injector.fault_methods.why_drill_unsupported(settings.fault):
+    if permit is None and (why := injector.fault_methods.why_drill_unsupported(settings.fault)):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
         await unless_stopped(
@@ -114,6 +115,8 @@ async def _plan_drill(session: Session) -> DrillPlan:
     if settings.fault == ROLLING_RESTART:
         members = tuple(restart_order(injector))
         plan = replace(plan, rounds=len(members), members=members)
+    if permit is not None:  # its question has made the checks below, and each fault repeats those of its node
+        return plan
     try:
         preview = await asyncio.to_thread(preview_drill, injector, settings.fault, plan.rounds)
     except FaultRefusedError as error:

@@ -180,7 +180,8 @@ class _RoundRunner:
                 if plan.power_cut:
                     return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda cycle: not cycle.was_leader)
                 time_limit = FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
-                host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME, time_limit=time_limit)
+                node = self._next_target_node()
+                host.tracker.inject(plan.kind, node, DRILL_NAME, time_limit=time_limit, permit=plan.permit)
                 return self._log.cycles[-1:]
             self.lost_node = self._node_down_too_long(began)
             if self.lost_node or host.now() - began >= plan.steady_limit_s:

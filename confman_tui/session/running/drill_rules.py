@@ -12,6 +12,7 @@ from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults.fault_log import FaultLog
+from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
@@ -62,6 +63,8 @@ class DrillPlan:
     """Whether each round hits all nodes, and restarts them as soon as they are seen to be down."""
     election_wait_s: float = 0.0
     """A ``--wait`` that the user has set."""
+    permit: DrillPermit | None = None
+    """What the user has confirmed in the dashboard, in place of ``--allow-faults``."""
 
     def allowing_elections_of(self, seconds: float) -> DrillPlan:
         """Return the plan with each limit that an election can reach extended to ``seconds``."""

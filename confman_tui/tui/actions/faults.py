@@ -90,7 +90,7 @@ class FaultActions(BaseApp):
     def action_drill(self) -> None:
         assert self.state.config is not None
         # the usual faults, and the one given with --fault
-        possible = self.state.config.drill_faults
+        possible = self.state.config.faults
         kinds: list[str] = [kind for kind in possible if kind.is_common or kind == self.drill_plan[0]]
         if FaultKind.STOP in kinds:
             kinds.append(ROLLING_RESTART)
@@ -104,15 +104,22 @@ class FaultActions(BaseApp):
         self.ask(DrillDialog(tuple(kinds), *self.drill_plan), on_chosen)
 
     def _begin_drill(self, kind: str, rounds: int) -> None:
-        begin = partial(self.session.drill, kind, rounds)
         times = counted(rounds, "round", grouped=False)
         what = f"{times} under write load: {kind} the leader, wait for the next, bring the node back"
         if kind == ROLLING_RESTART:
             what = "Under write load: stop and restart every member, one at a time, the leader last"
         if kind == POWER_CUT:
             what = f"{times} under write load: kill all nodes at once and restart them; then read every write back"
-        preview = partial(self.session.preview_drill, kind, rounds)
-        self._preview_and_confirm(preview, begin, "Start the drill?", "start the drill", what)
+
+        def confirm(plan: FaultPlan) -> None:
+            begin = partial(self.session.drill, kind, rounds, plan.permit)
+            if not plan.needs_confirmation:
+                begin()
+                return
+            dialog = ConfirmDialog("Start the drill?", (what, *plan.commands), plan.warning, "start the drill")
+            self.push_screen(dialog, lambda sure: begin() if sure else None)
+
+        self._preview(partial(self.session.preview_drill, kind, rounds), confirm)
 
     def _inject_on_leader(self, kind: FaultKind) -> None:
         assert self.state.view is not None

@@ -250,12 +250,6 @@ def drill_obstacle(state: UiState) -> DrillObstacle | None:
     config = state.config
     if config is not None and not config.faults:
         return DrillObstacle("needs --fault-cmd", f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}")
-    if config is not None and not config.drill_faults:
-        kill = shown_key("kill", state.keymap)
-        return DrillObstacle(
-            "needs --allow-faults",
-            f"A drill repeats its fault without asking: start with --allow-faults. {kill} kills the leader once.",
-        )
     voters = state.view.membership.voter_count if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
         return DrillObstacle(
