@@ -1,8 +1,13 @@
-"""`ResultPage`: all that is shown of a result, as frozen values. `building/` makes it, and renderers lay it out."""
+"""`ResultPage`: all that is shown of a result, as frozen values. `building/` makes it, and renderers lay it out.
+
+Every renderer keeps one order: the verdict, the numbers, the failures and warnings, the notes, and then all else. A
+page comes in three lengths: whole, `folded` (without the warnings' proofs and the lesser notes), and `brief` (folded,
+and with only the main tables)."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
+from enum import IntEnum, auto
 from typing import Literal
 
 import msgspec
@@ -20,8 +25,6 @@ from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric
 from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic
 from confman_tui.results.number import Number, format_number
-from confman_tui.settings.command_table import CAPACITY
-from confman_tui.settings.setting import PROGRAM
 from confman_tui.wording.check_prefix import with_check_prefix
 
 Status = Literal["failed", "inconclusive", "warning", "note", "passed"]
@@ -34,6 +37,18 @@ STATUS_MARKS: dict[Status, tuple[str, Tone]] = {
 }
 """The glyph and tone of each status, from worst to best."""
 REPEAT_TITLE = "To repeat it"
+MAX_FIRST_LINE_WIDTH = 80
+MAX_NOTES = 3
+
+
+class NoteWeight(IntEnum):
+    """Decides which notes a folded page keeps, the lowest first."""
+
+    QUALIFIER = auto()
+    """A number or the verdict would mislead without it. It stays even beyond `MAX_NOTES`."""
+    OBSERVATION = auto()
+    """Something unusual happened."""
+    BACKGROUND = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,8 +81,8 @@ class Tile:
     """At most two lines of a few characters, with what the number counts."""
     phrase: HeadlineMetric | None = None
     """None if the result has nothing that the tile could measure, such as downtime without writes."""
-    pace: str = ""
-    """Says what set a throughput that is not the cluster's limit, such as think time; else empty."""
+    fact: str | None = None
+    """Its text among the `Headline.facts`, if not that of its `phrase`; empty if a table has its number."""
 
     @property
     def value(self) -> str:
@@ -88,20 +103,23 @@ class Headline:
 
     badge: Badge
     subject: str = ""
-    """What follows the verdict in the first line: what ran, and the answer, such as ``write-10u: 108.0 req/s``."""
+    """What follows the verdict and is said nowhere else, such as ``3 of 3 rounds checked``."""
     tiles: tuple[Tile, ...] = ()
     phrases: tuple[HeadlineMetric, ...] = ()
     """The subject and the tiles, for a single line."""
-    limit_finder: str = f"`{PROGRAM} {CAPACITY}`"
-    """The command, or in the TUI the key, that starts a capacity search."""
-
-    def hint_of(self, tile: Tile) -> str:
-        """Return the sentence that belongs to a tile, but is too long for its details; empty for most tiles."""
-        return f"{tile.pace}; {self.limit_finder} finds the limit" if tile.pace else ""
+    answers: tuple[str, ...] = ()
+    """What follows the subject as far as the first line has room, such as ``108.0 req/s``. The page has them again."""
+    circumstances: tuple[str, ...] = ()
+    """Short phrases that follow the tiles or their facts, such as ``1 election (killed by you)``."""
 
     @property
-    def hints(self) -> tuple[str, ...]:
-        return tuple(filter(None, map(self.hint_of, self.tiles)))
+    def facts(self) -> list[tuple[str, Tone]]:
+        """What stands below the first table in place of the tiles."""
+        facts: list[tuple[str, Tone]] = []
+        for tile in self.tiles:
+            if tile.phrase is not None and tile.fact != "":
+                facts.append((tile.fact or tile.phrase.text, tile.tone))
+        return facts + [(text, "plain") for text in self.circumstances]
 
     @property
     def sentence(self) -> str:
@@ -132,19 +150,34 @@ class Remark:
     is_prominent: bool = False
     """Whether a dialog shows it below the tiles even if it has passed, as the evidence that nothing was lost."""
     short_cause: str = ""
-    """Set if the system is known to behave so, such as with stale reads: the cause in one line."""
-    is_one_line_if_brief: bool = False
-    """Whether a brief page has only the ``short_cause``, to leave room for its tables."""
+    """Replaces a long ``cause`` and its ``check`` until the proof is opened."""
     example: Table = NO_TABLE
     """What proves it, in rows of a time, a mark and a text."""
     label: str = ""
     """A warning without its numbers, such as ``not steady``. Runs with the same label share one warning."""
+    weight: NoteWeight = NoteWeight.QUALIFIER
+    """Of a note."""
+    links_manual: bool = True
+    """Whether the advice ends with the command that opens the manual at this kind."""
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether it causes an exit code. Its proof is never folded."""
+        return self.status in ("failed", "inconclusive")
+
+    @property
+    def has_folded_proof(self) -> bool:
+        has_proof = bool(self.short_cause or self.example or self.evidence.notes or self.evidence.bars)
+        return has_proof and not self.is_failure
 
     def in_short(self) -> Remark:
-        """Return an expected remark as one line, and any other as it is."""
-        if not self.short_cause:
+        """Return a warning or note without its proof, and a failure as it is."""
+        if self.is_failure:
             return self
-        return replace(self, cause=self.short_cause, check="", advice="", evidence=Evidence(), example=NO_TABLE)
+        short = replace(self, evidence=Evidence(), example=NO_TABLE, links_manual=False)
+        if not self.short_cause:
+            return short
+        return replace(short, cause=self.short_cause, short_cause="", check="")
 
     @property
     def glyph(self) -> str:
@@ -166,8 +199,9 @@ class Remark:
 
     @property
     def next_step(self) -> str:
-        """The advice with the command that opens the manual at this kind; empty without advice."""
-        return f"{self.advice} (confman-tui docs {self.kind})" if self.advice else ""
+        if self.advice and self.links_manual and self.status != "note":
+            return f"{self.advice} (confman-tui docs {self.kind})"
+        return self.advice
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,7 +220,7 @@ class Section:
     spare_notes: int = 0
     """How many of the last notes of ``brief`` give way before those rows."""
     below_tiles: Table | None = None
-    """Replaces ``brief`` where tiles are shown, because it would repeat their numbers; None if it would not."""
+    """Replaces ``table`` where tiles are shown, because it would repeat their numbers; None if it would not."""
     without_diagnostics: Table | None = None
     """Replaces ``table`` without ``--verbose``; None if that has no diagnostics of this program."""
     in_details: bool = False
@@ -198,15 +232,27 @@ class Section:
     min_rows: int = 0
     """How many of the ``brief`` events stay, however long the page is: one, if it explains an election."""
     bars: ChangeBars | None = None
-    """Replaces the table in every output that can draw, and comes before the page's warnings."""
+    """Replaces the table in every output that can draw."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:
         """Return a wide section that a brief page has too."""
         return cls(table, table if brief is None else brief, "wide", may_be_cut=may_be_cut)
 
-    def brief_table(self, *, with_tiles: bool) -> Table:
-        return self.below_tiles if with_tiles and self.below_tiles is not None else self.brief
+    @property
+    def has_main_numbers(self) -> bool:
+        """Whether it comes before the page's failures, warnings and notes."""
+        return self.bars is not None or (self.place == "wide" and bool(self.brief.rows))
+
+    def shortened(self, details_in: str) -> Section:
+        """Return the section without a spare note, or else without its least important row."""
+        if self.spare_notes:
+            table = replace(self.table, notes=self.table.notes[:-1])
+            return replace(self, table=table, spare_notes=self.spare_notes - 1)
+        return replace(self, table=self.table.first(len(self.table.rows) - 1, details_in))
+
+    def beside_tiles(self) -> Section:
+        return self if self.below_tiles is None else replace(self, table=self.below_tiles)
 
 
 class ElectionGallery(msgspec.Struct, frozen=True):
@@ -257,6 +303,8 @@ class ResultPage:
     """One for each reason of the verdict that does not follow from another, the worst first."""
     notes: tuple[Remark, ...] = ()
     """What is worth knowing, but does not affect the verdict."""
+    folded_hint: str = ""
+    """Says what a folded page leaves out, and how to open it."""
     passed_checks: tuple[Remark, ...] = ()
     repeat_commands: tuple[str, ...] = ()
     """For each run that failed, the line for a shell that repeats it. It is never wrapped or cut."""
@@ -292,6 +340,41 @@ class ResultPage:
     def remarks(self) -> tuple[Remark, ...]:
         return (*self.warnings, *self.notes, *self.passed_checks)
 
+    @property
+    def main_sections(self) -> list[Section]:
+        return [section for section in self.sections if section.has_main_numbers]
+
+    @property
+    def further_sections(self) -> list[Section]:
+        return [section for section in self.sections if not section.has_main_numbers]
+
+    @property
+    def main_notes(self) -> tuple[Remark, ...]:
+        """All qualifiers, and the weightiest other notes up to `MAX_NOTES` in all."""
+        qualifiers = sum(note.weight is NoteWeight.QUALIFIER for note in self.notes)
+        by_weight = sorted(self.notes, key=lambda note: note.weight)
+        return tuple(by_weight[: max(MAX_NOTES, qualifiers)])
+
+    @property
+    def lesser_notes(self) -> tuple[Remark, ...]:
+        main_notes = self.main_notes
+        return tuple(note for note in self.notes if note not in main_notes)
+
+    def folded(self, opened_by: str = "") -> ResultPage:
+        """Return the page without the proofs of warnings and notes, and without the lesser notes. If it had any, a hint
+        names the key or flag by which they are opened."""
+        left_out = []
+        if any(remark.has_folded_proof for remark in (*self.warnings, *self.main_notes)):
+            left_out.append("proof")
+        if self.lesser_notes:
+            left_out.append(counted(len(self.lesser_notes), "more note"))
+        return replace(
+            self,
+            warnings=tuple(warning.in_short() for warning in self.warnings),
+            notes=tuple(note.in_short() for note in self.main_notes),
+            folded_hint=f"{' and '.join(left_out)}: {opened_by}" if left_out and opened_by else "",
+        )
+
     def without_diagnostics(self) -> ResultPage:
         """Return the page as it is shown without ``--verbose``: with all details of the result, but without those that
         only tell how this program itself fared. Warnings and their evidence stay."""
@@ -301,47 +384,42 @@ class ResultPage:
         )
         return replace(self, sections=tuple(section for section in sections if section.table or section.lead))
 
-    def brief(self, details_in: str, *, with_tiles: bool = False) -> ResultPage:
-        """Return the page without its details and passed checks. ``details_in`` says where they are, such as
-        ``--verbose``. ``with_tiles``: the tiles will be shown, so no table needs to have their numbers."""
+    def brief(self, details_in: str) -> ResultPage:
+        """Return the folded page without its details and passed checks. ``details_in`` says where they are, such as
+        ``--verbose``."""
+        folded = self.folded()
         footer = (*self.footer, *self.brief_caveats)
         return replace(
-            self,
-            warnings=tuple(_with_brief_evidence(warning, details_in) for warning in self.warnings),
-            notes=tuple(_with_brief_evidence(note, details_in) for note in self.notes),
+            folded,
+            warnings=tuple(_with_brief_evidence(warning, details_in) for warning in folded.warnings),
             passed_checks=(),
             other_violations=tuple(other.brief(details_in) for other in self.other_violations),
             events=Section(replace(self.events.brief, rest_in=details_in), min_rows=self.events.min_rows),
             sections=tuple(
-                replace(section, table=replace(table, rest_in=details_in))
+                replace(section, table=replace(section.brief, rest_in=details_in))
                 for section in self.sections
-                if (table := section.brief_table(with_tiles=with_tiles)) or (section.lead and section.is_lead_brief)
+                if section.brief or (section.lead and section.is_lead_brief)
             ),
             caveats=(),
             footer=(*footer, f"details: {details_in}") if footer and details_in else footer,
         )
 
     def shortened(self, details_in: str) -> ResultPage | None:
-        """Return the page without one of its events or, if none can go, without a row that may be cut; else None."""
-
-        def shorter(section: Section) -> Section:
-            if section.spare_notes:
-                table = replace(section.table, notes=section.table.notes[:-1])
-                return replace(section, table=table, spare_notes=section.spare_notes - 1)
-            return replace(section, table=section.table.first(len(section.table.rows) - 1, details_in))
-
+        """Return the page without a note of background, or else an event, or else a row that may be cut; None if it
+        has nothing of that."""
+        if self.notes and self.notes[-1].weight is NoteWeight.BACKGROUND:
+            return replace(self, notes=self.notes[:-1])
         if len(self.events.table.rows) > self.events.min_rows:
-            return replace(self, events=shorter(self.events))
-        cut = next((one for one in self.sections if one.may_be_cut and len(one.table.rows) > 1), None)
-        sections = tuple(shorter(one) if one is cut else one for one in self.sections)
-        return None if cut is None else replace(self, sections=sections)
+            return replace(self, events=self.events.shortened(details_in))
+        for index, section in enumerate(self.sections):
+            if section.may_be_cut and len(section.table.rows) > 1:
+                sections = list(self.sections)
+                sections[index] = section.shortened(details_in)
+                return replace(self, sections=tuple(sections))
+        return None
 
 
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:
-    if remark.is_one_line_if_brief:
-        return remark.in_short()
-    if remark.short_cause:
-        remark = replace(remark, example=NO_TABLE)
     limit = remark.brief_evidence_lines
     notes = remark.evidence.notes[:limit]
     if (notes or remark.example) and (left_out := len(remark.evidence.notes) - limit) > 0:

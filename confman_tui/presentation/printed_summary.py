@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from confman_tui.results.model import ScenarioResult
 
 MAX_LINES = 24
-"""The height of a terminal, which the default summary of a result without a warning fits."""
+"""The height of a terminal, which the default summary of a result without a failure fits."""
 
 
 class CommandOutput(NamedTuple):
@@ -50,9 +50,10 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
     """Render the pages without details, which are in ``details_in``, and with fewer rows where that makes one fit."""
     texts = []
     for whole in pages:
-        page = whole.brief(details_in, with_tiles=terminal is not None)
+        page = whole.brief(details_in)
+        has_failed = any(warning.is_failure for warning in page.warnings)
         text = _render([page], terminal)
-        while len(text.splitlines()) > MAX_LINES and not page.warnings and (shorter := page.shortened(details_in)):
+        while len(text.splitlines()) > MAX_LINES and not has_failed and (shorter := page.shortened(details_in)):
             page = shorter
             text = _render([page], terminal)
         texts.append(text)

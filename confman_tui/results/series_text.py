@@ -6,9 +6,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import pairwise
 
-from confman_tui.core.errors import common_bottleneck
 from confman_tui.core.sizes import format_size
-from confman_tui.core.text.numbers import milliseconds, name_list, plural_s, rate
+from confman_tui.core.text.numbers import milliseconds, name_list, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Measure, RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.pacing import THINK_TIME, pacer_of
@@ -52,19 +51,18 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
     elif series.kind is SeriesKind.ENTRIES:
         shape = [metric for name in series.scenarios if (metric := _latency_slope_summary(series, name))]
     else:
-        shape = [_knee_summary(series)]
+        shape = [_knee_summary(series)] if len(usable_points(series)) >= MIN_KNEE_POINTS else []
     return [*shape, *_failed_steps_summary(series), *_standstills_summary(series)]
 
 
 def think_time_text(series: RunSeries) -> str:
-    """Say in which steps think time set the throughput, and give their p50 in its place. A sweep is about latency."""
+    """Say in which steps think time set the throughput. A sweep is about latency."""
     capped = [point for point in series.points if pacer_of(point.results[0]) == THINK_TIME]
     if not capped or series.kind is SeriesKind.ENTRIES:
         return ""
     steps = [step_value_text(series.kind, point.value) for point in capped]
     where = "in every step" if len(capped) == len(series.points) else f"at {name_list(steps)}"
-    medians = [milliseconds(median_of(point.results[0], "p50_us")) for point in capped]
-    return f"think time caps throughput {where}, so go by p50: {name_list(medians)} ms"
+    return f"think time caps throughput {where}, so go by p50"
 
 
 def _failed_steps_summary(series: RunSeries) -> list[HeadlineMetric]:
@@ -110,19 +108,12 @@ def _shape_text(points: Sequence[SeriesPoint]) -> str:
 def _knee_summary(series: RunSeries) -> HeadlineMetric:
     points = usable_points(series)
     knee = knee_of(series)
-    if len(points) < MIN_KNEE_POINTS:
-        whole = f"{len(points) or 'no'} whole step{plural_s(len(points))}"
-        if bounds := [result.generator_bound for result in series.results if result.generator_bound is not None]:
-            whole += f" ({common_bottleneck(bound.bottleneck for bound in bounds).label} in {len(bounds)})"
-        return HeadlineMetric(HeadlineTopic.OTHER, f"no knee: {whole}, and a bend shows with {MIN_KNEE_POINTS} or more")
     if knee is None:
         if series.kind is SeriesKind.USERS:
-            return HeadlineMetric(HeadlineTopic.THROUGHPUT, f"no knee: {_shape_text(points)}")
+            return HeadlineMetric(HeadlineTopic.THROUGHPUT, _shape_text(points))
         rates = [median_rps(point) for point in points]
         share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
-        return HeadlineMetric(
-            HeadlineTopic.OTHER, f"no knee: {step_value_text(series.kind, points[-1].value)} gets {share}"
-        )
+        return HeadlineMetric(HeadlineTopic.OTHER, f"{step_value_text(series.kind, points[-1].value)} gets {share}")
     rps, p99 = (median_of(knee.results[0], measure) for measure in ("rps", "p99_us"))
     line = f"knee at {step_value_text(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
     best = max((point for point in points if point.value >= knee.value), key=median_rps)

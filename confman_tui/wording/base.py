@@ -81,6 +81,10 @@ class Wording(ABC, Generic[_Statement]):
     @abstractmethod
     def sentence(self, found: _Statement, names: NodeNames) -> str: ...
 
+    def short_sentence(self, found: _Statement, names: NodeNames) -> str:
+        """Return a warning's line if the `sentence` is too long for one, and is then its proof; else nothing."""
+        return ""
+
     def advice_on(self, found: _Statement, context: AdviceContext) -> Advice:
         return self.advice
 

@@ -62,6 +62,13 @@ def finding_text(finding: Finding, names: NodeNames = NO_NAMES) -> str:
     return statements_text(finding.statements, names) or finding.summary
 
 
+def short_finding_text(finding: Finding, names: NodeNames) -> str:
+    """Return the `Wording.short_sentence` of a finding that has a single statement; else nothing."""
+    if len(finding.statements) != 1 or (statement := read_statement(finding.statements[0])) is None:
+        return ""
+    return wording_of(statement).short_sentence(statement, names)
+
+
 def notice_text(finding: Finding, names: NodeNames) -> str:
     """Return `finding_text`, with names also in a finding that only has an error's message."""
     return statements_text(finding.statements, names) or names.in_quoted_text(finding.summary)

@@ -164,6 +164,9 @@ class FaultUndoneByGuardWording(NoteWording[FaultUndoneByGuard]):
 class GracefulKillWording(Wording[GracefulKill]):
     advice = Advice("kill was graceful", "make --kill-cmd send SIGKILL")
 
+    def short_sentence(self, found: GracefulKill, names: NodeNames) -> str:
+        return f"the kill of {nodes_text(found, names)} behaved like a graceful stop"
+
     def sentence(self, found: GracefulKill, names: NodeNames) -> str:
         return (
             f"the kill of {nodes_text(found, names)} behaved like a graceful stop, with a successor at once: if the "

@@ -76,6 +76,9 @@ class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
     of_other_programs = _advice_on_bottleneck(Bottleneck.OTHER_PROGRAMS)
     of_quota = _advice_on_bottleneck(Bottleneck.CPU_QUOTA)
 
+    def short_sentence(self, found: GeneratorWasLimit, names: NodeNames) -> str:
+        return found.bottleneck.label
+
     def sentence(self, found: GeneratorWasLimit, names: NodeNames) -> str:
         return f"{found.bottleneck.label if found.bottleneck else 'the generator was the limit'}: {found.why}"
 

@@ -53,8 +53,8 @@ def failed_twice_page():
 @pytest.mark.parametrize(
     ("build", "words"),
     [
-        (lambda: page_of(run(500)), "passed read-10u: 500.0 req/s, p99 9.00 ms"),
-        (lambda: page_of(repeated([400, 500, 510])), "read-10u: 500.0 req/s"),
+        (lambda: page_of(run(500)), "passed 500.0 req/s, p50 3.00 ms, p99 9.00 ms"),
+        (lambda: page_of(repeated([400, 500, 510])), "passed 500.0 req/s"),
         (capacity_page, "passed sustains 200 writes/s"),
         (failed_twice_page, "failed (3 writes lost) also threshold failed"),
         (
@@ -131,4 +131,4 @@ def test_the_summary_of_an_experiment_has_the_command_of_a_failed_sample():
     experiment = experiment_of(drifting_pairs(2), reasons={"B1": lost, "B2": lost})
     page = experiment_page(ExperimentResult(experiment))
     assert page.repeat_commands == ("confman-tui --label B1",)
-    assert "\nconfman-tui --label B1\n" in brief_text([page], "--verbose", None)
+    assert "confman-tui --label B1" in brief_text([page], "--verbose", None).splitlines()

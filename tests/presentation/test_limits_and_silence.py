@@ -63,9 +63,8 @@ def test_the_nodes_are_not_blamed_without_evidence(use):
 def test_other_programs_on_a_full_machine_are_a_note():
     page = page_with(nodes=0.3, others=1.4)
     (note,) = (note for note in page.notes if note.kind == "this machine is busy")
-    assert note.cause.endswith(
-        "other programs used 1.4 of 2 cores, the nodes 0.3, this program 0.3; try an idle machine"
-    )
+    assert note.cause.endswith("other programs used 1.4 of 2 cores, the nodes 0.3, this program 0.3")
+    assert (note.in_short().text, note.advice) == ("this machine is busy", "try an idle machine")
     assert not page.warnings
 
 

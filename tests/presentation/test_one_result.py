@@ -22,6 +22,7 @@ from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.first_line import first_line
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.compare import compare_runs
@@ -33,7 +34,7 @@ from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.colours import ThemeStyles
 from tests.support import result_samples as samples
 from tests.support.kept_runs import kept
-from tests.support.pages import page_of, read_back, single_lines, unwrapped
+from tests.support.pages import dashboard_line, page_of, read_back, unwrapped
 from tests.support.pictured_elections import plain_election
 from tests.support.result_samples import NODES, START, election, outcome, result
 
@@ -134,33 +135,22 @@ def stored_pages(tmp_path_factory):
     return pages
 
 
-def warnings_in(renderer, page):
-    """An expected warning of a drill is one line on a brief page."""
-    if renderer in ("terminal", "pipe"):
-        page = page.brief("")
-    return [unwrapped(warning.text) for warning in page.warnings]
-
-
 def assert_all_agree(page):
     verdict = page.head.badge.text
+    warnings = [unwrapped(warning.text) for warning in page.folded().warnings]
     for renderer, said in read_back(page, LOOK).items():
-        warnings = warnings_in(renderer, page)
-        exact = renderer in ("html", "markdown", "junit")
-        assert said.verdict == verdict if exact else re.match(rf"{re.escape(verdict)}($| (?!with|\())", said.verdict), (
-            renderer
-        )
-        assert said.tiles == [tile.value for tile in page.head.tiles], renderer
+        start = verdict if renderer == "junit" else first_line(page.head).verdict
+        assert re.match(rf"{re.escape(start)}($|[:;] | · )", said.verdict), renderer
+        if renderer in ("dialog", "html", "markdown", "junit"):
+            assert said.tiles == [tile.value for tile in page.head.tiles], renderer
         assert len(said.warnings) == len(warnings), renderer
-        assert [
-            unwrapped(shown)[: None if exact else len(one)] for shown, one in zip(said.warnings, warnings, strict=True)
-        ] == warnings
-    for renderer, (line, said) in single_lines(page, LOOK).items():
-        assert re.match(rf"{re.escape(verdict)}($|: |; throughput| · | smallest| a comp| also| A:)", line), renderer
-        for tile in page.head.tiles:
-            value = {"none": "no write downtime", "not measured": ""}.get(tile.value, tile.value)
-            assert value in line.replace("at least ", "≥ "), (renderer, tile)
-        warnings = warnings_in(renderer, page)
-        assert said is None or [shown[: len(one)] for shown, one in zip(said, warnings, strict=True)] == warnings
+        assert all(map(str.startswith, map(unwrapped, said.warnings), warnings)), renderer
+
+    line = dashboard_line(page, LOOK)
+    assert re.match(rf"{re.escape(verdict)}($| · )", line)
+    for tile in page.head.tiles:
+        value = {"none": "no write downtime", "not measured": ""}.get(tile.value, tile.value)
+        assert value in line.replace("at least ", "≥ "), tile
 
 
 @pytest.mark.parametrize("name", GENERATED)

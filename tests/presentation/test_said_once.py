@@ -60,11 +60,11 @@ def test_a_long_session_fits_a_terminal():
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
     assert text.startswith("▲ passed with warnings (stale reads in #8) · 9 runs, 2 elections in them\n")
-    assert re.findall(r"· (#\d), [\d.]+ s: node-\d elected in term", text) == ["#7", "#8"]
-    assert "\n· between runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
-    assert "#7 write-10u 88.0 110 12 1.62 ± 0.02 s 0" in unwrapped(text)
+    assert re.findall(r"\n(#\d), [\d.]+ s: node-\d elected in term", text) == ["#7", "#8"]
+    assert "\nbetween runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
+    assert "write-10u #7 ✓ 88.0 34.1 110 1.62 ± 0.02 s 0" in unwrapped(text)
     assert "\nfailed requests: 16 refused, 8 no leader\n" in text
-    assert "#9 capacity of read-10u, stopped ≥ 100 9.00" in unwrapped(text)
+    assert "capacity of read-10u, stopped #9 ■ ≥ 100 3.00 9.00" in unwrapped(text)
 
 
 def test_the_runs_after_a_hunt_are_numbered_after_those_before_it():
@@ -97,8 +97,8 @@ def test_the_details_are_those_of_the_headline():
 
 def test_runs_share_the_line_of_a_common_warning():
     bound = [result(generator_bound=GeneratorBound(seconds, "a busy core", "fewer users")) for seconds in (3, 4)]
-    assert "\n▲ #1, #2: limited by this machine\n" in summary(*bound)
-    assert "a busy core" in unwrapped(summary(bound[0], result()))
+    assert "\n▲ #1, #2: limited by this machine → try fewer users\n" in summary(*bound)
+    assert "\n▲ #1: limited by this machine for 3 s → " in summary(bound[0], result())
 
 
 def test_a_warning_with_other_numbers_in_each_run_is_one_warning_that_keeps_them():
@@ -137,10 +137,16 @@ def test_a_search_names_a_busy_machine_once_with_its_trials(is_busy_at_limit, st
         assert text.replace(page.head.badge.text, "").replace(remark.next_step, "").count(busy.label) == 1
 
 
-def test_throughput_and_p99_are_of_one_run():
-    head = page_of(run(100, "write-1u", p99_us=70_000), run(900, p99_us=2000)).head
-    assert [tile.value for tile in head.tiles[:2]] == ["900.0 req/s", "2.00 ms"]
-    assert "max 900.0 req/s at p99 2.00 ms (read-10u)" in head.subject
+def test_a_suite_has_no_single_speed_but_the_p50_of_writes_and_of_reads():
+    runs = (run(100, "write-1u", p99_us=60_000), run(900, p99_us=1500))
+    page = page_of(*runs)
+    assert [(tile.name, tile.value) for tile in page.head.tiles[:2]] == [
+        ("writes p50", "20.0 ms"),
+        ("reads p50", "0.50 ms"),
+    ]
+    assert "req/s" not in page.head.sentence
+    for text in (brief_text([page], "", TERMINAL), summary(*runs)):
+        assert re.match(r"✓ passed · 2 \w+, p50 of write-\w+ 20.0 ms, read-10u 0.50 ms\n", text)
 
 
 @pytest.mark.parametrize(
@@ -173,14 +179,14 @@ def test_a_run_without_recorded_replies_keeps_its_error_texts():
 
 
 @pytest.mark.parametrize("ended", [drill(), drill(strict_reads=True), drill(replace(STALE, promised=True))])
-def test_a_drills_warning_comes_before_its_rounds(ended):
+def test_a_drills_rounds_come_before_its_warning(ended):
     page = page_of(ended)
     for text in in_full(page):
         assert text.count("returned an overwritten value") == 1
-        assert text.index("returned an overwritten value") < text.index("Rounds")
+        assert text.index("returned an overwritten value") > text.index("Rounds")
     for terminal in (TERMINAL, None):
         _, below_the_verdict = brief_text([page], "", terminal).split("\n\n", 1)
-        assert below_the_verdict.index("linearizable") < below_the_verdict.index("Rounds")
+        assert below_the_verdict.index("linearizable") > below_the_verdict.index("Rounds")
 
 
 def test_a_drill_lists_only_the_elections_that_are_in_no_round_a_second_time():

@@ -52,22 +52,24 @@ def drill(*checked, **changes):
     return replace(DrillResult(rounds, result().verification, ""), **changes)
 
 
-def test_a_result_starts_with_the_verdict_then_tiles_then_warnings_then_tables():
+def test_a_result_has_the_verdict_then_its_numbers_then_failures_then_notes():
     hit = outcome(client_stall_s=1.7, stalled_users=10)
-    assert shown(result(outcome=hit, thresholds=(SLOW,))).splitlines()[:13] == [
-        "✗ failed (threshold failed) · write-10u: 1.62 s write downtime, 0 lost,",
-        "  1 election (killed by the drill)",
+    assert shown(result(outcome=hit, thresholds=(SLOW,)), width=80).splitlines()[:15] == [
+        "✗ failed (threshold failed) · 1.62 s write downtime, 0 lost",
         "",
-        "┃ throughput    ┃ p99         ┃ write downtime ┃ client stall   ┃ failed      ┃ lost",
-        "┃ 88.0 req/s    ┃ 110 ms      ┃ 1.62 ± 0.02 s  ┃ 1.70 s         ┃ 12          ┃ 0",
-        "┃ 10 users      ┃ p50 34.1    ┃                ┃ 10 users       ┃ of 1,332    ┃ of 1,320",
-        "┃ think time caps this throughput; `confman-tui capacity` finds the limit",
+        "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
+        "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
+        "  refused               8 (0.60 %)",
+        "  no leader             4 (0.30 %)",
+        "1.62 ± 0.02 s write downtime · client stall 1.70 s (10 users)",
+        "0 of 1,320 acknowledged writes lost · 1 election (killed by the drill)",
         "",
         "✗ threshold p99<50ms failed: 110 ms",
         "  → look at the graphs of the run's report (confman-tui docs threshold failed)",
         "· latency max 1,630 ms; 12 more failed",
+        "· think time caps this throughput → `confman-tui capacity` finds the limit",
         "",
-        "Failures by cause",
+        "What happened",
     ]
 
 
@@ -94,7 +96,7 @@ def test_the_overview_fits_and_keeps_every_tile(width):
     ],
 )
 def test_each_problem_has_one_line_and_is_said_once(changes, words):
-    run = result(**changes)
+    run = result("write-stress-10u", **changes)
     [remark] = [*page_of(run).warnings, *page_of(run).notes]
     assert words in f"{remark.text} {remark.advice}"
     assert shown(run).partition("\n")[2].count(words) == 1
@@ -135,8 +137,9 @@ def test_a_drill_has_the_same_layout():
     reason = ExitReason(0, "1 of 3 rounds could not be checked", "rounds not checked")
     lines = on_terminal(drill(True, True, False, reasons=(reason,)), load=result()).splitlines()
     assert lines[0] == "▲ passed with warnings (rounds not checked) · 2 of 3 rounds checked"
-    assert lines[2].replace("┃", "").split()[:6] == ["write", "downtime", "client", "stall", "failed", "lost"]
-    assert lines[7] == "▲ 1 of 3 rounds could not be checked"
+    assert lines[2] == "Rounds, in seconds"
+    assert "88.0 req/s, p50 34.1 ms, p99 110 ms" in unwrapped(" ".join(lines[: lines.index("", 2)]))
+    assert lines[lines.index("", 2) + 1].startswith("▲ 1 of 3 rounds could not be checked → run the drill again")
     assert re.split(r"  +", lines[lines.index("Rounds, in seconds") + 1]) == [
         "round",
         "node",
@@ -225,7 +228,7 @@ def test_a_command_keeps_its_addresses():
 
 
 def test_a_note_has_what_the_downtime_tile_leaves_out():
-    once = result()
+    once = result("write-stress-10u")
     assert page_of(once).notes == ()
     twice = replace(once, outages=(once.outages[0], replace(once.outages[0], start=once.outages[0].start + 5)))
     assert "· write downtime: 3.24 ± 0.04 s in total, in 2 outages" in shown(twice)
@@ -246,7 +249,7 @@ def test_the_latency_says_that_slower_requests_failed():
 
 def test_a_note_on_durability_starts_with_its_cause():
     left_out = replace(VERIFIED, nodes_read=2, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
-    [note] = page_of(result(verification=left_out, node_names={NODES[2]: "node-3"})).notes
+    [note] = page_of(result("write-stress-10u", verification=left_out, node_names={NODES[2]: "node-3"})).notes
     assert note.text.startswith("durability: checked without node-3 (not ready for 30 s)")
 
 
@@ -291,21 +294,20 @@ def first_line(results, *others):
 
 def test_a_healthy_run_has_verdict_table_checks_and_files():
     lines = in_pipe(*suite(), verbose=False).splitlines()
-    assert lines[:2] == [
-        "passed: 5 scenarios, max 88.0 req/s at p99 110 ms (write-1u), no write downtime, client stall 0.05",
-        "    s, 0 failures in 6,600 requests, 0 of 6,600 acknowledged writes lost",
+    assert lines[0] == "passed: 5 scenarios, p50 of write-10u 34.1 ms, read-10u 34.1 ms"
+    assert [line.split()[0] for line in lines[2:8]] == ["scenario", *GROUPS["all"]]
+    assert lines[8:] == [
+        "no write downtime · client stall 0.05 s · 0 of 6,600 acknowledged writes lost",
+        "",
+        "· think time caps write-1u and write-10u",
+        "files in results/ · demo cluster without fsync · details: --verbose",
     ]
-    assert lines[3].startswith("· think time caps ")
-    assert [line.split()[0] for line in lines[5:11]] == ["scenario", *GROUPS["all"]]
-    assert lines[11:] == ["", "files in results/ · demo cluster without fsync · details: --verbose"]
 
 
 def test_it_stays_within_16_lines_if_the_generator_limits_every_scenario():
     text = in_pipe(*(replace(one, generator_bound=BOUND) for one in suite()), verbose=False)
     assert text.startswith("passed with warnings (load generator at its limit): 5 scenarios")
-    assert "mixed-10u: load generator at its limit, so this is not the cluster's limit → try --workers 1" in " ".join(
-        text.split()
-    )
+    assert "mixed-10u: load generator at its limit → try --workers 1" in unwrapped(text)
     assert len(text.splitlines()) <= 16
 
 
@@ -317,15 +319,17 @@ def test_method_notes_need_verbose(note):
 
 
 def test_one_failed_scenario_fails_all_and_is_named():
-    line = first_line(suite(verification=replace(VERIFIED, lost=2)))
-    assert line.startswith("failed (2 writes lost in write-10u): 5 scenarios")
-    assert line.endswith("2 of 6,600 acknowledged writes lost")
+    results = suite(verification=replace(VERIFIED, lost=2))
+    assert first_line(results).startswith("failed (2 writes lost in write-10u): 5 scenarios")
+    assert "2 of 6,600 acknowledged writes lost" in in_pipe(*results, verbose=False)
 
 
 def test_a_violation_comes_with_evidence():
     revoked = Finding("leases", FindingStatus.FAILED, "3 revoked", evidence=Evidence(("first", "second", "third")))
     text = in_pipe(*suite(findings=(revoked,)), verbose=False)
-    assert "✗ leases of write-10u: 3 revoked\n  first\n  second\n  1 more line: --verbose\n" in text
+    assert re.search(
+        r"✗ leases of write-10u: 3 revoked\n  → .*\n(    .*\n)?  first\n  second\n  1 more line: --verbose\n", text
+    )
 
 
 @pytest.mark.parametrize("finished", [1, 3])

@@ -25,7 +25,7 @@ from tests.support.pages import in_pipe, unwrapped
 
 def test_the_table_of_a_series_of_users():
     head, table, _ = in_pipe(result_samples.user_series({1: 1500, 10: 3000, 50: 3100, 100: 3050})).split("\n\n")
-    assert head.startswith("passed: knee at 10 users: 3,000 req/s, p99 9.00 ms; 50 users bring 3 % more, ")
+    assert head.startswith("passed: knee at 10 users: 3,000 req/s, p99 9.00 ms; 50 users bring 3 % more")
     assert table.splitlines() == [
         "Steps of read-10u",
         "users      req/s                  p50 ms  p95 ms  p99 ms  max ms  failed",
@@ -39,14 +39,14 @@ def test_the_table_of_a_series_of_users():
 @pytest.mark.parametrize(
     ("rates", "said"),
     [
-        ({1: 100, 10: 990, 20: 1950}, "no knee: throughput grew to 1,950 req/s at 20 users"),
-        ({20: 200, 21: 210, 22: 220}, "no knee: throughput grew to 220.0 req/s at 22 users"),
-        ({20: 50, 24: 51, 28: 52}, "no knee: throughput levelled off, with 52.0 req/s at 28 users"),
+        ({1: 100, 10: 990, 20: 1950}, "throughput grew to 1,950 req/s at 20 users"),
+        ({20: 200, 21: 210, 22: 220}, "throughput grew to 220.0 req/s at 22 users"),
+        ({20: 50, 24: 51, 28: 52}, "throughput levelled off, with 52.0 req/s at 28 users"),
         (
             {10: 92, 20: 156, 25: 184, 30: 24},
-            "no knee: throughput fell from 184.0 req/s at 25 users to 24.0 req/s at 30 users",
+            "throughput fell from 184.0 req/s at 25 users to 24.0 req/s at 30 users",
         ),
-        ({20: 100, 24: 40, 28: 140}, "no knee: throughput was between 40.0 and 140.0 req/s"),
+        ({20: 100, 24: 40, 28: 140}, "throughput was between 40.0 and 140.0 req/s"),
         (
             {1: 100, 10: 900, 100: 90},
             "knee at 10 users: 900.0 req/s, p99 9.00 ms; beyond it throughput falls to 90.0 req/s",
@@ -62,7 +62,7 @@ def test_a_step_in_which_the_load_stood_still_makes_no_knee():
     (last,) = series.points[-1].results
     suspended = replace(last, unobserved=(unobserved_load((last.outcome.started, last.outcome.started + 6)),))
     assert series_headline_texts(with_last_step(series, suspended)) == [
-        "no knee: throughput grew to 1,950 req/s at 20 users",
+        "throughput grew to 1,950 req/s at 20 users",
         "left out because our load generator stood still: 30 users",
     ]
 
@@ -75,7 +75,7 @@ def with_last_step(series, *repeats):
 def test_one_repeat_that_collapsed_is_no_growth():
     series = result_samples.user_series({10: 100, 20: 200, 30: 300})
     series = with_last_step(series, *map(result_samples.run, (20, 300, 300)))
-    assert series_headline_texts(series) == ["no knee: throughput was between 20.0 and 300.0 req/s"]
+    assert series_headline_texts(series) == ["throughput was between 20.0 and 300.0 req/s"]
 
 
 def test_a_step_whose_requests_all_failed_is_named():
@@ -83,7 +83,7 @@ def test_a_step_whose_requests_all_failed_is_named():
     failed = replace(failed, outcome=replace(failed.outcome, requests=50, failures=50))
     series = with_last_step(result_samples.user_series({10: 100, 20: 200, 30: 300, 40: 400}), failed)
     assert series_headline_texts(series) == [
-        "no knee: throughput grew to 300.0 req/s at 30 users",
+        "throughput grew to 300.0 req/s at 30 users",
         "requests failed at 40 users",
     ]
 
@@ -96,13 +96,11 @@ def test_a_rate_is_kept_only_if_every_repeat_achieved_it():
     ]
 
 
-def test_two_points_have_no_knee_and_the_reason_is_stated():
+def test_two_points_have_no_knee_and_nothing_is_said_of_their_shape():
     level = result_samples.user_series({1: 900, 10: 900})
-    assert series_headline_texts(level) == ["no knee: 2 whole steps, and a bend shows with 3 or more"]
+    assert series_headline_texts(level) == []
     assert knee_of(level) is None
-    assert series_headline_texts(result_samples.user_series({1: 100})) == [
-        "no knee: 1 whole step, and a bend shows with 3 or more"
-    ]
+    assert in_pipe(level).splitlines()[0] == f"passed: {level.title}"
 
 
 def test_steps_that_the_generator_limited_make_no_knee():
@@ -115,16 +113,14 @@ def test_steps_that_the_generator_limited_make_no_knee():
     assert knee_of(series) is not None
     limited = replace(series, points=tuple(points))
     assert knee_of(limited) is None
-    assert series_headline_texts(limited) == [
-        "no knee: 2 whole steps (load generator at its limit in 2), and a bend shows with 3 or more"
-    ]
+    assert series_headline_texts(limited) == []
 
 
 @pytest.mark.parametrize(
     ("rates", "said"),
     [
         ((400, 390, 100), "knee at 1 KB: 390.0 req/s, p99 9.00 ms; beyond it throughput falls to 100.0 req/s"),
-        ((400, 390, 360), "no knee: 100 KB gets 90 % of the best throughput"),
+        ((400, 390, 360), "100 KB gets 90 % of the best throughput"),
     ],
 )
 def test_the_verdict_of_a_series_of_payloads(rates, said):

@@ -270,8 +270,8 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
             session.cluster.incidents.fault_tracker.undo_all(by=BY_USER)
         await suite
     text = session_text(session_page(session.result), "", PLAIN)
-    assert ("3 runs, 1 election in them" if is_killed else "3 runs, no leader change in them") in text.splitlines()[0]
-    assert bool(re.search(r"\n· #2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
+    assert ("3 runs, 1 election in them\n" if is_killed else "\nno leader change in these runs\n") in text
+    assert bool(re.search(r"\n#2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
 
 
 async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, capsys):
@@ -345,7 +345,7 @@ async def test_a_series_says_that_think_time_caps_it_and_its_compared_rows_name_
         for label in ("before", "after"):
             await run_command(f"--scenario write-10u --payload 1KB,10KB --step 1 --label {label}", cluster)
             cluster.begin_anew(None)
-    assert "think time caps throughput in every step, so go by p50: 20." in command(capsys, "runs show latest")[1]
+    assert "think time caps throughput in every step, so go by p50\n" in command(capsys, "runs show latest")[1]
     assert re.findall(r"(?m)^write-10u (\d+ KB) ", command(capsys, "compare before..after")[1]) == ["1 KB", "10 KB"]
 
 

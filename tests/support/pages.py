@@ -19,7 +19,7 @@ from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.command import CommandResult
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.screens.result_dialog import closing_blocks, head_block
+from confman_tui.tui.screens.result_dialog import head_block
 from confman_tui.tui.verdict import verdict_parts
 
 _ANY_CASE = TestCase("group", "name")
@@ -72,12 +72,12 @@ def _warnings_in_text(text):
     return [unwrapped(one) for one in found]
 
 
-def _from_terminal(text):
-    first, _, rest = text.partition("\n\n")
-    verdict = unwrapped(first)[2:]
-    rows = [block.splitlines() for block in rest.split("\n\n") if block.startswith("┃")]
-    tiles = [cell.strip() for row in rows for cell in row[1].split("┃")[1:]]
-    return ReadBack(verdict, tiles, _warnings_in_text(rest))
+def _from_text(text, page):
+    first, _, rest = text.partition("\n")
+    rows = [block.splitlines() for block in rest.split("\n\n") if block.lstrip("\n").startswith("┃")]
+    tiles = [cell.strip() for row in rows for cell in list(filter(None, row))[1].split("┃")[1:]]
+    verdict = first.removeprefix(f"{page.head.badge.glyph} ")
+    return ReadBack(verdict, tiles, _warnings_in_text(rest)[len(page.file_problems) :])
 
 
 def _from_html(text):
@@ -94,7 +94,7 @@ def _from_markdown(text):
     tiles = re.findall(
         r"(?m)^\| [\w ]+ \| (?:[✅❌⚠]️? )?\*\*(.*?)\*\* \| .*\|$", re.split(r"\n###|\| scenario|<details>", text)[0]
     )
-    warnings = re.findall(r"(?m)^- [❌⚠]️? (.*)", text)
+    warnings = re.findall(r"(?m)^- [❌⚠]️? (.*)", text.partition("<details>")[0])
     return ReadBack(html.unescape(verdict), [*map(html.unescape, tiles)], [*map(html.unescape, warnings)])
 
 
@@ -105,30 +105,23 @@ def _from_junit(text):
 
 
 def read_back(page, look: ThemeStyles):
-    """Return, by renderer, what its output says. The verdict of the text renderers is followed by the rest of its
-    line, and their warnings by any evidence."""
-    brief = page.brief("--verbose", with_tiles=True)
-    dialog = "\n".join(line.plain for block in (head_block(page), closing_blocks(page)[0]) for line in block(110, look))
+    """Return, by renderer, what its output says of the folded page. The verdict of the text renderers is followed by
+    the rest of its line, and a warning by its advice. Printed text has no tiles."""
+    dialog = "\n".join(line.plain for line in head_block(page.folded())(110, look))
     texts = {
-        "terminal": render_text([brief], Terminal(80)),
-        "verbose terminal": render_text([page], Terminal(200)),
-        "dialog": dialog + "\n\n",
+        "terminal": render_text([page.brief("--verbose")], Terminal(80)),
+        "wide terminal": render_text([page.folded()], Terminal(200)),
+        "pipe": render_text([page.brief("--verbose")]),
+        "dialog": dialog,
     }
-    if page.file_problems:
-        texts = {
-            name: text[text.index(f"{page.head.badge.glyph} {page.head.badge.state[:6]}") :]
-            for name, text in texts.items()
-        }
+    cases = page.test_cases or (_ANY_CASE,)
     return {
-        **{name: _from_terminal(text) for name, text in texts.items()},
+        **{name: _from_text(text, page) for name, text in texts.items()},
         "html": _from_html(render_html([page])),
         "markdown": _from_markdown(render_markdown([page])),
-        "junit": _from_junit(render_junit([replace(page, test_cases=page.test_cases or (_ANY_CASE,))])),
+        "junit": _from_junit(render_junit([replace(page.folded(), test_cases=cases)])),
     }
 
 
-def single_lines(page, look: ThemeStyles):
-    """Return, by renderer, the one line that has the verdict and the tiles, and the warnings if it shows them."""
-    blocks = render_text([page.brief("--verbose")]).split("\n\n")[bool(page.file_problems) :]
-    dashboard = " · ".join(part.text for part in verdict_parts(page.head, "", look))[2:]
-    return {"pipe": (unwrapped(blocks[0]), _warnings_in_text("\n".join(blocks[1:]))), "verdict line": (dashboard, None)}
+def dashboard_line(page, look: ThemeStyles):
+    return " · ".join(part.text for part in verdict_parts(page.head, "", look))[2:]

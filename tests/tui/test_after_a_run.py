@@ -248,7 +248,7 @@ def farewell(tmp_path, capsys, monkeypatch):
 def test_leaving_prints_the_summary_table(farewell):
     text = farewell(ran=True)
     assert text.startswith("✓ passed · 2 runs, 1 election in them\n")
-    assert re.findall(r"(?m)^✓ (#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
+    assert re.findall(r"(?m)^(\S+) +(#\d) ✓", text) == [("read-1u", "#1"), ("write-10u", "#2")]
 
 
 @pytest.mark.parametrize("has_run", [True, False])

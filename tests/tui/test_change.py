@@ -68,3 +68,8 @@ def test_the_column_fits_and_comes_only_when_there_is_something_to_compare(width
     assert 3 + sum(column.width + 1 for column in chosen) <= width
     titles = [column.title for column in chosen]
     assert width < 60 or titles.index("change") == titles.index("req/s") + 1
+
+
+def test_p50_stays_beside_the_keys_and_the_change():
+    chosen = columns_for(72, with_change=True, names=["mixed-10u"], key_counts=["902→541"])
+    assert {"keys", "change", "p50", "failed"} <= {column.title for column in chosen}

@@ -40,7 +40,7 @@ def command_pages(command: CommandResult) -> list[ResultPage]:
 
 
 def _marked(page: ResultPage, mark: str) -> ResultPage:
-    return replace(page, head=replace(page.head, subject=mark + page.head.subject))
+    return replace(page, head=replace(page.head, subject=(mark + page.head.subject).removesuffix(": ")))
 
 
 def led_by_verdict(

@@ -14,7 +14,7 @@ from confman_tui.elections.text.explanation import shared_explanations
 from confman_tui.elections.text.of_diagnosis import with_advice
 from confman_tui.elections.text.of_traits import shared_text
 from confman_tui.presentation.graphs.of_election import election_picture, number_and_count
-from confman_tui.presentation.page import ElectionGallery, Remark, Section, Table
+from confman_tui.presentation.page import ElectionGallery, Section, Table
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
 from confman_tui.results.model import DrillRound
@@ -93,15 +93,15 @@ def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNam
     return Section(table, table.first(_BRIEF_EXPLANATIONS), min_rows=1)
 
 
-def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> list[Remark]:
+def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> list[str]:
     """Return a short line for each (label, election) of several runs, or for the longest if they are many."""
     notes = []
     for index in sorted(_longest_first([election for _, election in labelled])[:_BRIEF_LEADER_CHANGES]):
         label, election = labelled[index]
         text = "; ".join(filter(None, (election_outcome_text(election, names), election_cause_text(election, names))))
-        notes.append(Remark("election", "note", f"{label}: {text}"))
+        notes.append(f"{label}: {text}")
     if left_out := len(labelled) - len(notes):
-        notes.append(Remark("election", "note", f"and {counted(left_out, 'other election')}"))
+        notes.append(f"and {counted(left_out, 'other election')}")
     return notes
 
 

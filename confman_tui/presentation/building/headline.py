@@ -13,9 +13,16 @@ from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
-from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
-from confman_tui.presentation.page import Badge, Headline, Tile, Tone
-from confman_tui.results.capacity import TrialOutcome
+from confman_tui.presentation.building.tiles import (
+    capacity_tile,
+    drill_tiles,
+    impact_tiles,
+    lost_tile,
+    p50_text,
+    speed_tiles,
+)
+from confman_tui.presentation.page import MAX_FIRST_LINE_WIDTH, Badge, Headline, Tile, Tone
+from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
@@ -45,12 +52,15 @@ _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as
 
 def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> Badge:
     """Return the verdict as it is shown; ``where`` names the runs that its main reason comes from."""
-    stopped = verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
-    glyph = STOPPED_GLYPH if stopped else _GLYPH_BY_STATE[verdict.state]
-    reason = " in ".join(filter(None, (verdict.main_label, where)))
+    is_stopped = verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
+    glyph = STOPPED_GLYPH if is_stopped else _GLYPH_BY_STATE[verdict.state]
+    badge = Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], verdict.main_label)
     # a warning's reason gives way to write downtime and client stall; a failure's reason never does
-    short = "passed (warnings)" if verdict.state is State.PASSED_WITH_WARNINGS and _affected_clients(tiles) else ""
-    return Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], reason, short)
+    if verdict.state is State.PASSED_WITH_WARNINGS and _affected_clients(tiles):
+        badge = replace(badge, short_text="passed (warnings)")
+    with_runs = replace(badge, reason=" in ".join(filter(None, (verdict.main_label, where))))
+    # the failures below the first line name their runs too
+    return with_runs if len(f"{glyph} {with_runs.text}") < MAX_FIRST_LINE_WIDTH else badge
 
 
 def headline_of(result: AnyResult) -> Headline:
@@ -63,30 +73,55 @@ def scenarios_headline(
     results: Sequence[ScenarioResult], outside: Sequence[Finding] = (), labels: Sequence[str] = ()
 ) -> Headline:
     """Summarize one scenario or several. ``outside`` are findings that none has; ``labels`` replace the names."""
-    labels = labels or [result.name for result in results]
-    several = len(results) > 1
-    verdict = CommandResult(tuple(results), tuple(outside)).verdict if several or outside else verdict_of(results[0])
-    speed = speed_tiles(results, labels)
+    if len(results) == 1 and not outside:
+        verdict = verdict_of(results[0])
+    else:
+        verdict = CommandResult(tuple(results), tuple(outside)).verdict
+    speed = speed_tiles(results)
     impact = impact_tiles(results)
-    what = _count_text(results) if several else labels[0]
-    circumstances = [*_repeat_phrases(results), *_changed_load_phrases(results), *_election_phrases(results)]
-    measured = [Phrase(Topic.OTHER, what), *_phrases_of(speed)]
-    if not several:
-        measured = [*_phrases_of(speed), *_operation_counts(results[0])]
-    answer = [*_answer_texts(speed, impact), *_texts_of(circumstances)]
+    elections = list(_election_phrases(results))
+    circumstances = [*_repeat_phrases(results), *_changed_load_phrases(results), *elections]
+
+    answers = [_other_failures_text(verdict)]
+    if len(results) == 1:
+        badge = badge_of(verdict, impact)
+        counts = list(_operation_counts(results[0]))
+        measured = [*_phrases_of(speed), *counts]
+        answers += _impact_answers(impact) or _speed_answers(speed, results[0])
+    else:
+        labels = labels or [result.name for result in results]
+        badge = badge_of(verdict, impact, _blamed_text(verdict, results, labels))
+        counts = []
+        measured = [Phrase(Topic.OTHER, _count_text(results)), *_phrases_of(speed)]
+        answers += [_count_text(results), *(_impact_answers(impact) or suite_answers(speed))]
+
     return Headline(
-        badge_of(verdict, impact, _blamed_text(verdict, results, labels) if several else ""),
-        subject_of(verdict, ": ".join(filter(None, (what, ", ".join(answer))))),
-        (*speed, *impact),
-        (*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)),
+        badge,
+        tiles=(*map(_not_a_fact, speed), *_with_failures_in_table(impact)),
+        phrases=(*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)),
+        answers=tuple(filter(None, answers)),
+        circumstances=tuple(_texts_of([*elections, *counts])),
     )
 
 
 def subject_of(verdict: Verdict, answer: str) -> str:
-    """Return the answer, after the failures that are neither the badge's reason nor follow from another."""
+    return "; ".join(filter(None, (_other_failures_text(verdict), answer)))
+
+
+def _other_failures_text(verdict: Verdict) -> str:
+    """Name the failures that are neither the badge's reason nor follow from another."""
     words = dict.fromkeys(reason.word for reason in verdict.failures if reason.cause is None)
     others = [label_of(word, verdict.bottleneck) for word in words if word != verdict.main_reason]
-    return "; ".join(filter(None, (f"also {name_list(others)}" if others else "", answer)))
+    return f"also {name_list(others)}" if others else ""
+
+
+def _not_a_fact(tile: Tile) -> Tile:
+    return replace(tile, fact="")
+
+
+def _with_failures_in_table(impact: Sequence[Tile]) -> list[Tile]:
+    downtime, stall, failed, lost = impact
+    return [downtime, stall, _not_a_fact(failed), lost]
 
 
 def _count_text(results: Sequence[ScenarioResult]) -> str:
@@ -113,10 +148,21 @@ def _changed_load_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]
         yield Phrase(Topic.OTHER, f"{what} changed: not comparable", short=f"{what} changed")
 
 
-def _answer_texts(speed: Sequence[Tile], impact: Sequence[Tile]) -> list[str]:
-    """Return what a run is about: how clients were affected and whether writes were lost, or else its speed."""
+def _speed_answers(speed: Sequence[Tile], result: ScenarioResult) -> list[str]:
+    throughput, latency = speed
+    return [*_texts_of(_phrases_of([throughput])), p50_text(result), *_texts_of(_phrases_of([latency]))]
+
+
+def suite_answers(speed: Sequence[Tile]) -> list[str]:
+    """Return one answer for writes and reads together, since neither stands for the suite by itself."""
+    texts = [f"{tile.details[0]} {tile.value}" for tile in speed if tile.phrase]
+    return [f"p50 of {', '.join(texts)}"] if texts else []
+
+
+def _impact_answers(impact: Sequence[Tile]) -> list[str]:
+    """Return how clients were affected and whether writes were lost; nothing if they were not affected."""
     if not _affected_clients(impact):
-        return _texts_of(_phrases_of(speed))
+        return []
     downtime, stall, _, lost = impact
     worst = downtime if downtime.phrase and downtime.tone != "good" else stall
     return [tile.phrase.short or tile.phrase.text for tile in (worst, lost) if tile.phrase]
@@ -131,35 +177,55 @@ def _drill_headline(drill: DrillResult) -> Headline:
     progress = drill_headline_metrics(drill.rounds)[0]
     tiles = drill_tiles(drill)
     # a drill is about its faults, so a narrow line drops its speed first
-    phrases = [
-        phrase._replace(topic=Topic.OTHER) if phrase.topic in (Topic.THROUGHPUT, Topic.P99) else phrase
-        for phrase in _phrases_of(tiles)
-    ]
-    failed_checks = _failed_checks(verdict, [drill])
-    subject = subject_of(verdict, progress.text)
-    head = Headline(badge_of(verdict, tiles), subject, tuple(tiles), (progress, *phrases, *failed_checks))
+    phrases = _with_topic(Topic.OTHER, _phrases_of(tiles), in_place_of=(Topic.THROUGHPUT, Topic.P99))
+    if drill.load is not None:
+        *impact, throughput, latency = tiles
+        speed = ", ".join(filter(None, _speed_answers([throughput, latency], drill.load)))
+        tiles = [*impact, replace(throughput, fact=speed), _not_a_fact(latency)]
+    head = Headline(
+        badge_of(verdict, tiles),
+        subject_of(verdict, progress.text),
+        tuple(tiles),
+        (progress, *phrases, *_failed_checks(verdict, [drill])),
+    )
     return _led_by_stop(head, drill)
 
 
 def series_headline(series: RunSeries) -> Headline:
+    if series.capacity is not None:
+        return _led_by_stop(_capacity_headline(series, series.capacity), series)
     verdict = verdict_of(series)
-    results = series.results
-    failed_checks = _failed_checks(verdict, [series])
-    if (capacity := series.capacity) is None:
-        shape = series_headline_metrics(series)
-        tiles = impact_tiles(results) if results else []
-        answer = "; ".join(_texts_of(shape))
-    else:
-        shape = []
-        verification = merge_verifications(result.verification for result in results)
-        tiles = [capacity_tile(capacity), lost_tile(verification, results)]
-        found = f"sustains {tiles[0].value}" if capacity.rps is not None else "no rate was sustained"
-        if all(trial.outcome is TrialOutcome.VOID for trial in capacity.trials):
-            found = "no rate was measured"
-        answer = f"{found}; {series.title}, {counted(len(capacity.trials), 'trial')}"
-    subject = subject_of(verdict, answer)
-    head = Headline(badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *failed_checks))
+    shape = series_headline_metrics(series)
+    tiles = _with_failures_in_table(impact_tiles(series.results)) if series.results else []
+    head = Headline(
+        badge_of(verdict),
+        subject_of(verdict, "; ".join(_texts_of(shape))),
+        tuple(tiles),
+        (*shape, *_phrases_of(tiles), *_failed_checks(verdict, [series])),
+        answers=() if shape else (series.title,),
+    )
     return _led_by_stop(head, series)
+
+
+def _capacity_headline(series: RunSeries, capacity: Capacity) -> Headline:
+    verdict = verdict_of(series)
+    rate = capacity_tile(capacity)
+    lost = lost_tile(merge_verifications(result.verification for result in series.results), series.results)
+    if all(trial.outcome is TrialOutcome.VOID for trial in capacity.trials):
+        found = "no rate was measured"
+    elif capacity.rps is None:
+        found = "no rate was sustained"
+    else:
+        found = f"sustains {rate.value}"
+    doubts = () if capacity.rps is None else rate.details  # such as "not confirmed"
+    search = f"{series.title} at {capacity.objective}, {counted(len(capacity.trials), 'trial')}"
+    return Headline(
+        badge_of(verdict),
+        subject_of(verdict, ", ".join((found, *doubts))),
+        (_not_a_fact(rate), lost),
+        (*_phrases_of([rate, lost]), *_failed_checks(verdict, [series])),
+        circumstances=(search,),
+    )
 
 
 def was_stopped(result: AnyResult) -> bool:
@@ -186,8 +252,13 @@ def _led_by_stop(head: Headline, result: DrillResult | RunSeries) -> Headline:
 def _phrases_of(tiles: Sequence[Tile]) -> list[Phrase]:
     """Return the tiles' phrases. Once clients were affected, downtime and stall matter more than speed."""
     phrases = [tile.phrase for tile in tiles if tile.phrase is not None]
-    urgent = _CLIENT_IMPACT if _affected_clients(tiles) else ()
-    return [one._replace(topic=Topic.LOST_WRITES) if one.topic in urgent else one for one in phrases]
+    if _affected_clients(tiles):
+        return _with_topic(Topic.LOST_WRITES, phrases, in_place_of=_CLIENT_IMPACT)
+    return phrases
+
+
+def _with_topic(topic: Topic, phrases: Sequence[Phrase], in_place_of: Sequence[Topic]) -> list[Phrase]:
+    return [phrase._replace(topic=topic) if phrase.topic in in_place_of else phrase for phrase in phrases]
 
 
 def _affected_clients(tiles: Sequence[Tile]) -> bool:

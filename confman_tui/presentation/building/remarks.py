@@ -10,25 +10,34 @@ from typing import Any
 import msgspec
 
 from confman_tui.checks.client_stall import CHECK as STALL
+from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.core.text.numbers import name_list
+from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import evidence_beside_example, expected_reads_text, shown_finding
-from confman_tui.presentation.page import NO_TABLE, STATUS_MARKS, Remark, Status
+from confman_tui.presentation.page import NO_TABLE, STATUS_MARKS, NoteWeight, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.presentation.tables.node_work import busy_applying_note, node_timings_note
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.pacing import THINK_TIME, pace_text
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import VerdictReason, finding_label, label_of
+from confman_tui.settings.command_table import CAPACITY
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.wording.base import in_brackets
+from confman_tui.wording.finding_text import short_finding_text
 
-_BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
+_BRIEF_EVIDENCE_LINES = 2
+_BRIEF_TRACEBACK_LINES = 33
+_OBSERVING_CHECKS = (DOWNTIME, FAULTS_CHECK_NAME)
+"""Their notes add to what the page shows. Those of any other check may limit what its pass is worth."""
 
 
 class RemarkContext(msgspec.Struct, frozen=True):
@@ -53,8 +62,10 @@ def remarks_of(
     reported = {reason.finding.check for reason in reasons}
     for finding in findings:
         shown = shown_finding(finding, context.results, context.names)
-        if finding.check and finding.check not in (*reported, STALL) and shown.summary:
-            remarks.append(_finding_remark(shown, "passed" if shown.status is FindingStatus.PASSED else "note"))
+        if not finding.check or not shown.summary or finding.check in (*reported, STALL):
+            continue
+        status: Status = "passed" if shown.status is FindingStatus.PASSED else "note"
+        remarks.append(_finding_remark(shown, status))
     return remarks
 
 
@@ -65,17 +76,21 @@ def finding_remarks(findings: Iterable[Finding], names: NodeNames = NO_NAMES) ->
 
 def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
     """Return a page's ``warnings``, ``notes`` and ``passed_checks``. One cause is said once, with all that have it."""
-    places: dict[tuple[str, Status, str], tuple[Remark, list[str]]] = {}
+    by_cause: dict[tuple[str, Status, str], list[Remark]] = {}
     for remark in _with_each_warning_once(list(remarks)):
-        _, where = places.setdefault((remark.check, remark.status, remark.cause), (remark, []))
-        where.append(remark.where)
-    merged = [replace(one, where=", ".join(dict.fromkeys(filter(None, where)))) for one, where in places.values()]
-    merged.sort(key=lambda one: list(STATUS_MARKS).index(one.status))
+        by_cause.setdefault((remark.check, remark.status, remark.cause), []).append(remark)
+    merged = [replace(alike[0], where=_places_text(alike)) for alike in by_cause.values()]
+    merged.sort(key=lambda remark: _severity_rank(remark.status))
     return {
-        "warnings": tuple(one for one in merged if one.status not in ("note", "passed")),
-        "notes": tuple(one for one in merged if one.status == "note"),
-        "passed_checks": tuple(one for one in merged if one.status == "passed"),
+        "warnings": tuple(remark for remark in merged if remark.status not in ("note", "passed")),
+        "notes": tuple(remark for remark in merged if remark.status == "note"),
+        "passed_checks": tuple(remark for remark in merged if remark.status == "passed"),
     }
+
+
+def _severity_rank(status: Status) -> int:
+    """Return 0 for a failure, and more for each lesser status."""
+    return list(STATUS_MARKS).index(status)
 
 
 def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
@@ -111,7 +126,7 @@ def _shared_warning(warnings: Sequence[Remark], notes: Sequence[Remark]) -> Rema
 
 
 def _places_text(remarks: Iterable[Remark]) -> str:
-    return ", ".join(dict.fromkeys(remark.where for remark in remarks))
+    return ", ".join(dict.fromkeys(remark.where for remark in remarks if remark.where))
 
 
 def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
@@ -144,38 +159,46 @@ def _status_of(exit_code: int) -> Status:
 
 def _finding_remark(finding: Finding, status: Status, runs: Sequence[ScenarioResult] = ()) -> Remark:
     kind, advice = kind_and_advice(finding, runs)
-    lines = _BRIEF_TRACEBACK_LINES if finding.check == LOCUSTFILE_CHECK else _BRIEF_EVIDENCE_LINES
-    if finding.example is not None:
-        lines = 1 if finding.check == VALUES else 0  # only the evidence says whose value a read returned
     return Remark(
-        finding.check if status == "passed" else kind,
-        status,
-        finding.summary,
-        "" if status in ("passed", "note") else advice,
-        finding.check,
+        kind=finding.check if status == "passed" else kind,
+        status=status,
+        cause=finding.summary,
+        advice="" if status in ("passed", "note") else advice,
+        check=finding.check,
         evidence=evidence_beside_example(finding),
         example=example_table(finding.example),
-        brief_evidence_lines=lines if finding.status is FindingStatus.FAILED else 0,
+        brief_evidence_lines=_brief_evidence_lines(finding),
         is_prominent=finding.check == DURABILITY,
+        weight=NoteWeight.OBSERVATION if finding.check in _OBSERVING_CHECKS else NoteWeight.QUALIFIER,
     )
+
+
+def _brief_evidence_lines(finding: Finding) -> int:
+    if finding.status is not FindingStatus.FAILED:
+        return 0
+    if finding.example is not None:
+        return 1 if finding.check == VALUES else 0  # only the evidence says whose value a read returned
+    return _BRIEF_TRACEBACK_LINES if finding.check == LOCUSTFILE_CHECK else _BRIEF_EVIDENCE_LINES
 
 
 def _reason_remark(
     reason: VerdictReason, consequences: Sequence[VerdictReason], context: RemarkContext, *, with_part: bool
 ) -> Remark:
-    status = min((_status_of(found.code) for found in (reason, *consequences)), key=list(STATUS_MARKS).index)
+    finding = reason.finding
+    status = min((_status_of(counted.code) for counted in (reason, *consequences)), key=_severity_rank)
     runs = [run for run in context.runs if run.run_id == reason.run_id] or context.runs
-    remark = _finding_remark(shown_finding(reason.finding, context.results, context.names), status, runs)
-    repeats = f"run {name_list(map(str, reason.repeats))}" if reason.repeats else ""
-    return replace(
-        remark,
-        where=", ".join(filter(None, (reason.part if with_part else "", repeats))),
-        consequences=tuple(
-            dict.fromkeys(label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences)
-        ),
-        short_cause=expected_reads_text(reason.finding) if status == "warning" else "",
-        label=_warning_label(reason.finding, context.names) if status == "warning" else "",
-    )
+    remark = _finding_remark(shown_finding(finding, context.results, context.names), status, runs)
+
+    places = [reason.part] if with_part and reason.part else []
+    if reason.repeats:
+        places.append(f"run {name_list(map(str, reason.repeats))}")
+    labels = [label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences]
+    remark = replace(remark, where=", ".join(places), consequences=tuple(dict.fromkeys(labels)))
+
+    if status != "warning":
+        return remark
+    short_cause = expected_reads_text(finding) or short_finding_text(finding, context.names)
+    return replace(remark, short_cause=short_cause, label=_warning_label(finding, context.names))
 
 
 def _warning_label(finding: Finding, names: NodeNames) -> str:
@@ -186,32 +209,43 @@ def _warning_label(finding: Finding, names: NodeNames) -> str:
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
-    explained = {fault.node for fault in run.faults}
-    unserved = [availability for availability in run.availability if availability.node not in explained]
-    notes = [
-        ("stopped early", run.note if run.caveat else ""),
-        ("latency", result_notes.slower_failures_note(run)),
-        ("not verified", result_notes.unverified_writes_note(run)),
-        ("redirected", result_notes.unfollowed_redirects_note(run)),
-        ("never sent", result_notes.unsent_requests_note(run)),
-        *(
-            ("node not serving", text)
-            for text in result_notes.read_outage_texts(unserved, run.outcome.reads_ok > 0, names)
-        ),
-    ]
     yield from changed_load_remarks(run)
+    qualifiers = {
+        "stopped early": run.note if run.caveat else "",
+        "latency": result_notes.slower_failures_note(run),
+        "not verified": result_notes.unverified_writes_note(run),
+        "never sent": result_notes.unsent_requests_note(run),
+    }
+    yield from (Remark(kind, "note", text) for kind, text in qualifiers.items() if text)
+
+    faulted_nodes = {fault.node for fault in run.faults}
+    unexplained = [availability for availability in run.availability if availability.node not in faulted_nodes]
+    for text in result_notes.read_outage_texts(unexplained, run.outcome.reads_ok > 0, names):
+        yield Remark("node not serving", "note", text, weight=NoteWeight.OBSERVATION)
+    if text := result_notes.unfollowed_redirects_note(run):
+        yield Remark("redirected", "note", text, weight=NoteWeight.OBSERVATION)
     yield from busy_applying_remarks(run, names)
-    yield from (Remark(kind, "note", text) for kind, text in notes if text)
+
+
+def pace_remarks(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> Iterator[Remark]:
+    """Yield a note if think time or a fixed rate has set a throughput. The capacity search takes a single scenario."""
+    if text := pace_text(results, labels or [result.name for result in results]):
+        advice = limit_advice(f"`{PROGRAM} {CAPACITY}`") if len(results) == 1 else ""
+        yield Remark(THINK_TIME, "note", text, advice)
+
+
+def limit_advice(capacity_search: str) -> str:
+    return f"{capacity_search} finds the limit"
 
 
 def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:
     if text := node_timings_note(run):
-        yield Remark("node timings", "note", text)
+        yield Remark("node timings", "note", text, weight=NoteWeight.BACKGROUND)
 
 
 def busy_applying_remarks(run: ScenarioResult, names: NodeNames) -> Iterator[Remark]:
     if text := busy_applying_note(run, names):
-        yield Remark("node timings", "note", text)
+        yield Remark("node timings", "note", text, weight=NoteWeight.OBSERVATION)
 
 
 def changed_load_remarks(run: ScenarioResult) -> Iterator[Remark]:

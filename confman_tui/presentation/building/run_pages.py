@@ -20,6 +20,7 @@ from confman_tui.presentation.building.remarks import (
     RemarkContext,
     node_timing_remarks,
     of_run,
+    pace_remarks,
     remark_fields,
     remarks_of,
     run_notes,
@@ -27,7 +28,7 @@ from confman_tui.presentation.building.remarks import (
 from confman_tui.presentation.building.tiles import split_acknowledged
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
-from confman_tui.presentation.page import Remark, ResultPage, Section, Table
+from confman_tui.presentation.page import NoteWeight, Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
 from confman_tui.presentation.tables.node_work import node_timings_note, snapshots_table
 from confman_tui.presentation.tables.reply_table import result_failures_table
@@ -58,10 +59,15 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
     names = names_of(results)
     labels = labels or [result.name for result in results]
     several = len(results) > 1
+    most_writing = max(results, key=lambda result: result.outcome.writes_ok)
     remarks: list[Remark] = []
     for label, result in zip(labels, results, strict=True):
-        own = [*_scenario_remarks(result, names, several=several), *node_timing_remarks(result)]
+        own = [
+            *_scenario_remarks(result, names, several=several),
+            *(node_timing_remarks(result) if result is most_writing else ()),
+        ]
         remarks += of_run(label, own) if several else own
+    remarks += pace_remarks(results, labels)
     remarks += _passed_checks(results, names) if several else []
     events: list[tuple[str, Incident]] = []
     thresholds: list[tuple[str, ThresholdOutcome]] = []
@@ -80,7 +86,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         sections.append(Section(_verification_table(results, names)))
     else:
         sections.append(elections_section(results[0].elections, names))
-        sections += _run_sections(results[0], names, causes_below_tiles=not sections[0].below_tiles)
+        sections += _run_sections(results[0], names)
     return ResultPage(
         ", ".join(labels),
         scenarios_headline(results, labels=labels),
@@ -110,7 +116,7 @@ def drill_page(drill: DrillResult) -> ResultPage:
     measured = drill.measured
     names = names_of(loads)
     remarks = remarks_of(verdict_of(drill).reasons, findings_of(drill), RemarkContext(names, loads, [drill]))
-    remarks = [replace(remark, is_one_line_if_brief=bool(remark.short_cause)) for remark in remarks]
+    remarks += pace_remarks(loads)
     remarks += run_notes(replace(load, availability=()), names) if load is not None else ()
     # a node that the drill shut down is expected to be out of service
     ended_by_us = {round_.fault.node for round_ in drill.rounds if round_.fault and round_.fault.kind.ends_process}
@@ -172,7 +178,11 @@ def series_page(series: RunSeries) -> ResultPage:
                 reasons = list(reasons_of_part(series, result, ""))
                 remarks += of_run(where, remarks_of(reasons, (), RemarkContext(names, [result], [result])))
     remarks += _passed_checks(series.results, names)
-    remarks += [Remark("knee", "note", text) for text in insignificant_change_lines(series) if capacity is None]
+    remarks += [
+        Remark("knee", "note", text, weight=NoteWeight.OBSERVATION)
+        for text in insignificant_change_lines(series)
+        if capacity is None
+    ]
     if capped := think_time_text(series):
         remarks.append(Remark("think time", "note", capped))
     elections = [(where, election) for where, result in steps for election in result.elections]
@@ -263,10 +273,15 @@ def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool
     if (bound := result.generator_bound) is not None:
         label = bound.bottleneck.label
         cause = f"{label}, so this is not the cluster's limit" if several else result_notes.generator_limit_note(result)
-        return [replace(remark, cause=cause) if remark.kind == label else remark for remark in remarks]
+        short = label if several else f"{label} for {bound.seconds} s"
+        return [
+            replace(remark, cause=cause, short_cause=short) if remark.kind == label else remark for remark in remarks
+        ]
     if result.machine is not None and (filled_by := result.machine.filled_by) is not None:
         cause = filled_by.label if several else result_notes.full_machine_note(result)
-        remarks.append(Remark(filled_by.label, "note", f"{cause}; try {REMEDIES[filled_by]}", label=filled_by.label))
+        label = filled_by.label
+        advice = f"try {REMEDIES[filled_by]}"
+        remarks.append(Remark(label, "note", cause, advice, short_cause="" if several else label, label=label))
     return remarks
 
 
@@ -326,7 +341,7 @@ def _reply_sections(labelled: Iterable[tuple[str, ScenarioResult]], names: NodeN
     ]
 
 
-def _run_sections(result: ScenarioResult, names: NodeNames, *, causes_below_tiles: bool = False) -> list[Section]:
+def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
     columns = (
         run_tables.latency_table(result),
         run_tables.run_overview_table(result),
@@ -342,8 +357,4 @@ def _run_sections(result: ScenarioResult, names: NodeNames, *, causes_below_tile
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning
         usage = replace(usage, without_diagnostics=run_tables.node_cpu_table(result.generator, names))
     (failures,) = _reply_sections([("", result)], names)
-    if causes_below_tiles:
-        outcome = result.outcome
-        causes = run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests)
-        failures = replace(failures, below_tiles=causes, may_be_cut=True)
     return [failures, *map(Section, columns), usage]

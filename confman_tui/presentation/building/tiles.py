@@ -23,46 +23,55 @@ from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
-from confman_tui.results.pacing import pace_text
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
+from confman_tui.results.suite_latency import SuiteLatency, latencies_of_results
 from confman_tui.results.tree import runs_in
 
 
-def speed_tiles(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> list[Tile]:
-    """Return throughput and p99. Of several runs, both are those of the run with the highest throughput."""
-    labels = labels or [result.name for result in results]
-    label, fastest = max(zip(labels, results, strict=True), key=lambda pair: median_of(pair[1], "rps") or 0.0)
-    throughput = replace(_throughput_tile(fastest), pace=pace_text(results, labels))
-    latency = _latency_tile(fastest)
-    if len(results) == 1 or throughput.phrase is None:
-        return [throughput, latency]
-    both = " at ".join(tile.phrase.text for tile in (throughput, latency) if tile.phrase)
-    return [
-        replace(throughput, details=("max, in", label), phrase=Phrase(Topic.OTHER, f"max {both} ({label})")),
-        replace(latency, details=("in", label), phrase=None),
-    ]
+def speed_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
+    """Return a run's throughput and latency. Several runs have no single speed, but a p50 of writes and of reads."""
+    if len(results) == 1:
+        return [_throughput_tile(results[0]), _latency_tile(results[0])]
+    return [_suite_tile(latency) for latency in latencies_of_results(results)]
+
+
+def _suite_tile(latency: SuiteLatency) -> Tile:
+    name = f"{latency.requests} p50"
+    if latency.p50_us is None:
+        return Tile(name.capitalize(), name, NOT_MEASURED, details=(latency.scenario,))
+    number = Number(latency.p50_us / 1000, "ms")
+    phrase = Phrase.with_detail(Topic.THROUGHPUT, f"{name} {format_number(number)}", f" ({latency.scenario})")
+    return Tile(name.capitalize(), name, number, details=(latency.scenario,), phrase=phrase)
 
 
 def _throughput_tile(result: ScenarioResult) -> Tile:
-    outcome = result.outcome
-    title = " and ".join(word for word, count in (("reads", outcome.reads_ok), ("writes", outcome.writes_ok)) if count)
     if not any(run.requests for run in repetitions_of(result)):
         return Tile("Requests", "throughput", NOT_MEASURED, details=("no requests",))
+    counts = {"reads": result.outcome.reads_ok, "writes": result.outcome.writes_ok}
+    title = " and ".join(kind for kind, count in counts.items() if count).capitalize() or "Requests"
     number = Number(median_of(result, "rps") or 0.0, "req/s")
-    details = (user_count_text(result) if result.users else "", "median" if len(result.repeats) > 1 else "")
-    phrase = Phrase(Topic.THROUGHPUT, format_number(number))
-    return Tile(
-        title.capitalize() or "Requests", "throughput", number, "plain" if number.value else "bad", details, phrase
-    )
+    details = []
+    if result.users:
+        details.append(user_count_text(result))
+    if len(result.repeats) > 1:
+        details.append("median")
+    tone: Tone = "plain" if number.value else "bad"
+    return Tile(title, "throughput", number, tone, tuple(details), Phrase(Topic.THROUGHPUT, format_number(number)))
 
 
 def _latency_tile(result: ScenarioResult) -> Tile:
-    if (p99 := median_of(result, "p99_us")) is None:
+    if (p99_us := median_of(result, "p99_us")) is None:
         return Tile("Latency p99", "p99", NOT_MEASURED)
-    number = Number(p99 / 1000, "ms")
-    details = (f"p50 {milliseconds(median_of(result, 'p50_us'))}",)
-    return Tile("Latency p99", "p99", number, "plain", details, Phrase(Topic.P99, f"p99 {format_number(number)}"))
+    number = Number(p99_us / 1000, "ms")
+    phrase = Phrase(Topic.P99, f"p99 {format_number(number)}")
+    return Tile("Latency p99", "p99", number, details=(p50_text(result),), phrase=phrase)
+
+
+def p50_text(result: ScenarioResult) -> str:
+    """Return a text such as ``p50 3.41 ms``; empty if no request succeeded."""
+    p50_us = median_of(result, "p50_us")
+    return "" if p50_us is None else f"p50 {milliseconds(p50_us)} ms"
 
 
 def capacity_tile(found: Capacity) -> Tile:

@@ -17,6 +17,7 @@ import msgspec
 from markupsafe import Markup
 
 from confman_tui import __version__
+from confman_tui.presentation.first_line import first_line
 from confman_tui.presentation.graphs.change_bars import BAND_TITLE
 from confman_tui.presentation.html import change_bars
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
@@ -56,6 +57,7 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             script=Markup(script),
             pages=[_drawn(page, f"run-{number}") for number, page in enumerate(pages, 1)],
             draw=lambda graph: draw_graph(graph, 230 if graph.y.log or graph.y.unit else 140),
+            first_line=first_line,
             draw_evidence=evidence_chart,
             draw_election=draw_election,
             draw_phase_bar=draw_phase_bar,

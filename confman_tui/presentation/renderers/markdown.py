@@ -6,7 +6,19 @@ import re
 from collections.abc import Iterable, Sequence
 
 from confman_tui import __version__
-from confman_tui.presentation.page import Badge, OtherViolation, Remark, ResultPage, Section, Table, Tile, Tone
+from confman_tui.presentation.first_line import SEPARATOR, first_line
+from confman_tui.presentation.page import (
+    MAX_FIRST_LINE_WIDTH,
+    NO_TABLE,
+    Badge,
+    OtherViolation,
+    Remark,
+    ResultPage,
+    Section,
+    Table,
+    Tile,
+    Tone,
+)
 
 MAX_BYTES = 64 * 1024 - 512
 """The size at which the rendered report is cut off."""
@@ -21,23 +33,26 @@ _REST_IN = "--format html"
 
 def render_markdown(pages: Sequence[ResultPage]) -> str:
     """Render the pages within `MAX_BYTES`, cutting long tables and lists."""
-    for rows in _MAX_TABLE_ROWS_TO_TRY:
-        blocks = [block for page in pages for block in (*_summary_blocks(page, rows), _folded_details(page, rows))]
-        text = _joined([*blocks, f"<sub>confman-tui {escape_markdown(__version__)}</sub>"]) + "\n"
+    signature = f"<sub>confman-tui {escape_markdown(__version__)}</sub>"
+    for max_rows in _MAX_TABLE_ROWS_TO_TRY:
+        blocks = []
+        for page in pages:
+            blocks += [_summary(page, max_rows), _folded_details(page, max_rows)]
+        text = _joined([*blocks, signature]) + "\n"
         if len(text.encode()) <= MAX_BYTES:
             return text
     # the details of one run must not displace the warnings of another
-    text = _joined(block for page in pages for block in _summary_blocks(page, _MAX_TABLE_ROWS_TO_TRY[-1])) + "\n"
+    text = _joined(_summary(page, _MAX_TABLE_ROWS_TO_TRY[-1]) for page in pages) + "\n"
     cut = text.encode()[:MAX_BYTES].decode(errors="ignore").rpartition("\n")[0]
     return f"{cut}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
 
 
 def render_verdict_and_table(badge: Badge, table: Table) -> str:
-    return _joined([_verdict(badge), _section(Section(table), len(table.rows))]) + "\n"
+    return _joined([_verdict(badge.text, badge.tone), _section(Section(table), len(table.rows))]) + "\n"
 
 
-def _verdict(badge: Badge) -> str:
-    return f"**{_EMOJI[badge.tone]}{escape_markdown(badge.text)}**"
+def _verdict(text: str, tone: Tone) -> str:
+    return f"**{_EMOJI[tone]}{escape_markdown(text)}**"
 
 
 def _joined(blocks: Iterable[str]) -> str:
@@ -45,43 +60,47 @@ def _joined(blocks: Iterable[str]) -> str:
 
 
 def _is_in_summary(section: Section) -> bool:
-    """Return whether the whole section is unfolded. Of one that repeats the tiles, only the rest is."""
-    if section.in_details:
-        return bool(section.below_tiles)
-    return bool(section.brief or (section.lead and section.is_lead_brief)) and section.below_tiles is None
+    return bool(section.brief or section.in_details or (section.lead and section.is_lead_brief))
 
 
-def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:
-    """Return what is not folded: the verdict, the tiles, all warnings and notes, and the tables of a brief page."""
+def _summary(whole: ResultPage, max_rows: int) -> str:
+    """Render what is not folded: the verdict, the numbers, a line for each warning, and the main notes."""
+    page = whole.folded()
     head = page.head
+    fitted = first_line(head, MAX_FIRST_LINE_WIDTH - 1)  # an emoji is a column wider than a glyph
+    verdict = _verdict(fitted.verdict, head.badge.tone)
     title = f"{page.title} ({page.label})" if page.label else page.title
-    tiles = [_tile_row(tile, head.hint_of(tile)) for tile in head.tiles]
-    folded = [section for section in page.sections if not _is_in_summary(section)]
-    return [
-        "## " + " · ".join(filter(None, (_verdict(head.badge), escape_markdown(head.subject)))),
-        *(f"> ⚠️ {escape_markdown(text)}" for text in page.file_problems),
-        " · ".join(escape_markdown(words) for words in (title, *page.about, page.id) if words),
-        *map(escape_markdown, page.intro),
-        "\n".join(["| | | |", "|---|--:|---|", *tiles]) if tiles else "",
-        "\n".join(_remark(remark, max_rows) for remark in (*page.warnings, *page.notes)),
-        _repeat_block(page.repeat_title, page.repeat_commands),
-        *map(escape_markdown, page.repeat_notes),
-        *(_other_violation(other, max_rows) for other in page.other_violations),
-        *(_section(Section(section.below_tiles), max_rows) for section in folded if section.below_tiles),
-        *(_section(section, max_rows) for section in page.sections if _is_in_summary(section)),
-    ]
+
+    blocks = ["## " + SEPARATOR.join(filter(None, (verdict, escape_markdown(fitted.beside))))]
+    blocks.append(escape_markdown(fitted.below))
+    blocks += [f"> ⚠️ {escape_markdown(text)}" for text in page.file_problems]
+    blocks.append(SEPARATOR.join(escape_markdown(words) for words in (title, *page.about, page.id) if words))
+    blocks += map(escape_markdown, page.intro)
+
+    if head.tiles:
+        blocks.append("\n".join(["| | | |", "|---|--:|---|", *map(_tile_row, head.tiles)]))
+    blocks.append(escape_markdown(SEPARATOR.join(head.circumstances)))
+    blocks += [_section(section.beside_tiles(), max_rows) for section in page.main_sections]
+    blocks.append(_remarks((*page.warnings, *page.notes), max_rows))
+
+    blocks.append(_repeat_block(page.repeat_title, page.repeat_commands))
+    blocks += map(escape_markdown, page.repeat_notes)
+    blocks += [_other_violation(other, max_rows) for other in page.other_violations]
+    blocks += [_section(section, max_rows) for section in page.further_sections if _is_in_summary(section)]
+    return _joined(blocks)
 
 
 def _folded_details(page: ResultPage, max_rows: int) -> str:
-    sections = [page.events, *(section for section in page.sections if not _is_in_summary(section))]
-    details = _joined(
-        [
-            "\n".join(_remark(check, max_rows) for check in page.passed_checks),
-            *(_section(section, max_rows) for section in sections),
-            "\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]) if page.caveats else "",
-        ]
-    )
-    return details and f"<details><summary>Details</summary>\n\n{details}\n\n</details>"
+    proven = [remark for remark in (*page.warnings, *page.main_notes) if remark.has_folded_proof]
+    repeating_tiles = [section for section in page.main_sections if section.below_tiles is NO_TABLE]
+    further = [section for section in page.further_sections if not _is_in_summary(section)]
+
+    blocks = [_remarks((*proven, *page.lesser_notes, *page.passed_checks), max_rows)]
+    blocks += [_section(section, max_rows) for section in (page.events, *repeating_tiles, *further)]
+    if page.caveats:
+        blocks.append("\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]))
+    details = _joined(blocks)
+    return f"<details><summary>Details</summary>\n\n{details}\n\n</details>" if details else ""
 
 
 def _repeat_block(title: str, commands: Sequence[str]) -> str:
@@ -94,16 +113,16 @@ def _other_violation(other: OtherViolation, max_rows: int) -> str:
     return _joined(
         [
             f"### {escape_markdown(other.title)}",
-            "\n".join(_remark(remark, max_rows) for remark in other.remarks),
+            _remarks(other.remarks, max_rows),
             escape_markdown(other.repeat_title),
             *(f"    {command}" for command in other.repeat_commands),
         ]
     )
 
 
-def _tile_row(tile: Tile, hint: str) -> str:
+def _tile_row(tile: Tile) -> str:
     value = escape_markdown(tile.value)
-    details = _escape_sentence("; ".join(filter(None, (" ".join(tile.detail_lines), hint))))
+    details = escape_markdown(" ".join(tile.detail_lines))
     return f"| {tile.title} | {_EMOJI[tile.tone]}**{value}** | {details} |"
 
 
@@ -112,9 +131,16 @@ def _items(texts: Sequence[str], limit: int, indent: str = "") -> list[str]:
     return [f"{indent}- {_escape_sentence(text)}" for text in table.shown_notes]
 
 
-def _remark(remark: Remark, max_rows: int) -> str:
-    below = [*_items(remark.evidence.notes, max_rows, "  "), *_items([remark.aftermath, remark.next_step], 2, "  ")]
-    return "\n".join([f"- {_EMOJI[remark.tone]}{escape_markdown(remark.text)}", *_example(remark.example), *below])
+def _remarks(remarks: Iterable[Remark], max_rows: int) -> str:
+    """Render a list with an item for each remark and its advice, and below that its proof."""
+    lines = []
+    for remark in remarks:
+        advice = f" → {_escape_sentence(remark.next_step)}" if remark.next_step else ""
+        lines.append(f"- {_EMOJI[remark.tone]}{escape_markdown(remark.text)}{advice}")
+        lines += _example(remark.example)
+        lines += _items(remark.evidence.notes, max_rows, "  ")
+        lines += _items([remark.aftermath], 1, "  ")
+    return "\n".join(lines)
 
 
 def _example(example: Table) -> list[str]:
@@ -128,21 +154,29 @@ def _example(example: Table) -> list[str]:
 
 
 def _section(section: Section, max_rows: int) -> str:
-    """Render a table with its title, lead and notes. The last cell is bold in rows whose tone is good or bad."""
     table = section.table.first(max_rows, _REST_IN)
+    blocks = []
+    if table.title and (table or section.lead):
+        blocks.append(f"### {escape_markdown(table.title)}")
+    blocks += map(escape_markdown, section.lead)
+    if table.rows:
+        blocks.append(_grid(table))
+    blocks += map(_escape_sentence, table.shown_notes)
+    return _joined(blocks)
+
+
+def _grid(table: Table) -> str:
+    """Render the heading and the rows. The last cell is bold in rows whose tone is good or bad."""
     heading = table.heading or ("", "")
     rows = [list(map(_escape_within_line, row)) for row in table.rows]
     for row, tone in zip(rows, table.tones, strict=False):
-        row[-1] = f"**{row[-1]}**" if tone in ("good", "bad") else row[-1]
-    sides = "|".join("---" if place < table.texts else "--:" for place in range(len(heading)))
-    lines = [
-        f"| {' | '.join(map(escape_markdown, heading))} |",
-        f"|{sides}|",
-        *(f"| {' | '.join(row)} |" for row in rows),
-    ]
-    title = f"### {escape_markdown(table.title)}" if table.title and (table or section.lead) else ""
-    grid = "\n".join(lines) if rows else ""
-    return _joined([title, *map(escape_markdown, section.lead), grid, *map(_escape_sentence, table.shown_notes)])
+        if tone in ("good", "bad"):
+            row[-1] = f"**{row[-1]}**"
+    alignments = ["---" if column < table.texts else "--:" for column in range(len(heading))]
+
+    lines = [f"| {' | '.join(map(escape_markdown, heading))} |", f"|{'|'.join(alignments)}|"]
+    lines += [f"| {' | '.join(row)} |" for row in rows]
+    return "\n".join(lines)
 
 
 def _escape_sentence(text: str) -> str:

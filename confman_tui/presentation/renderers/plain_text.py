@@ -1,12 +1,12 @@
-"""Lays a page out as text: with tiles for a terminal and the TUI's dialogs, and with a single first line for a pipe."""
+"""Lays a page out as text: for a terminal or a pipe with its table, and for the TUI's dialogs also with tiles."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, repeat, zip_longest
 from math import ceil
 
+from confman_tui.presentation.first_line import SEPARATOR, first_line
 from confman_tui.presentation.graphs.change_bars import ChangeBars
 from confman_tui.presentation.page import (
     Evidence,
@@ -17,6 +17,7 @@ from confman_tui.presentation.page import (
     Section,
     Table,
     Tile,
+    Tone,
     one_line,
 )
 from confman_tui.presentation.renderers.text_bars import TextBars
@@ -35,37 +36,56 @@ from confman_tui.presentation.tables.terminal import (
 _EDGE = "┃ "
 _TILE_WIDTH = 17
 """The width of a tile, with its edge and the gap after it, if there is room."""
-_CLAUSE_END = re.compile(r"(?<=[,;]) ")
+_ADVICE_MARK = "→ "
 _MIN_AXIS_WIDTH = 20
 
 
 def render_text(pages: Iterable[ResultPage], terminal: Terminal | None = None) -> str:
     """Render the pages for a terminal or, with None, for a pipe."""
-    width = min((terminal or PLAIN).width, MAX_TABLE_WIDTH)
-    blocks = [block for page in pages for block in _page_blocks(page, width, with_tiles=terminal is not None)]
-    return "\n\n".join((terminal or PLAIN).render(block) for block in blocks if block)
+    output = terminal or PLAIN
+    width = min(output.width, MAX_TABLE_WIDTH)
+    blocks: list[list[StyledLine]] = []
+    for page in pages:
+        blocks += _page_blocks(page, width, is_piped=terminal is None)
+    return "\n\n".join(output.render(block) for block in blocks if block)
 
 
-def _page_blocks(page: ResultPage, width: int, *, with_tiles: bool) -> Iterator[list[StyledLine]]:
-    yield _paragraphs(page.file_problems, width, "warn", "▲ ")
-    head = head_lines(page.head, width) if with_tiles else paragraph(page.head.sentence, width, hang="    ")
-    yield [*head, *_paragraphs(page.intro, width, hang="    ")]
+def _page_blocks(page: ResultPage, width: int, *, is_piped: bool) -> list[list[StyledLine]]:
+    """Return the page's groups of lines, which have an empty line between them."""
+    verdict = _piped_verdict_lines(page.head, width) if is_piped else verdict_lines(page.head, width)
+    numbers = [_main_section_lines(section, width) for section in page.main_sections] or [[]]
+    numbers[0] += fact_lines(page.head, width)
+    remarks = [*remark_lines((*page.warnings, *page.notes), width), *_notes_on_bars(page, width)]
+    remarks += [*paragraph(page.folded_hint, width, "dim", "  "), *remark_lines(page.passed_checks, width)]
+
+    details = [repeat_lines(page, width)]
+    details += [other_violation_lines(other, width) for other in page.other_violations]
+    details += [section_lines(section, width) for section in page.further_sections if section.place != "setup"]
+    details.append(section_lines(page.events, width))
+
+    ending = _paragraphs(page.caveats, width, "dim", hang="  ")
+    # a phrase of the footer is never wrapped, so that its path or command can be copied
+    ending += [[(line, "dim")] for line in packed(page.footer, width, SEPARATOR)]
+
+    problems = _paragraphs(page.file_problems, width, "warn", "▲ ")
+    beginning = [*verdict, *problems, *_paragraphs(page.intro, width, hang="    ")]
+    if not any(details):
+        return [beginning, *numbers, [*remarks, *ending]]
+    return [beginning, *numbers, remarks, *details, ending]
+
+
+def _main_section_lines(section: Section, width: int) -> list[StyledLine]:
+    if section.bars is None:
+        return section_lines(section, width)
+    return _bar_lines(section.bars, width)
+
+
+def _notes_on_bars(page: ResultPage, width: int) -> list[StyledLine]:
+    lines: list[StyledLine] = []
     for section in page.sections:
         if section.bars is not None:
-            yield _bar_lines(section.bars, width)
-    hints = () if with_tiles else page.head.hints
-    yield [*remark_lines(page.remarks, width), *_paragraphs(hints, width, first="· ")]
-    yield repeat_lines(page, width)
-    for other in page.other_violations:
-        yield other_violation_lines(other, width)
-    for section in (*page.sections, page.events):
-        if section.bars is not None:
-            yield _paragraphs(section.bars.numbers.notes, width, "dim", hang="  ")
-        elif section.place != "setup":
-            yield section_lines(section, width)
-    # a phrase of the footer is never wrapped, so that its path or command can be copied
-    footer: list[StyledLine] = [[(line, "dim")] for line in packed(page.footer, width, " · ")]
-    yield [*_paragraphs(page.caveats, width, "dim", hang="  "), *footer]
+            lines += _paragraphs(section.bars.numbers.notes, width, "dim", hang="  ")
+    return lines
 
 
 def paragraph(text: str, width: int, style: Style = "plain", first: str = "", hang: str = "") -> list[StyledLine]:
@@ -81,28 +101,50 @@ def _paragraphs(
 
 def head_lines(head: Headline, width: int) -> list[StyledLine]:
     """Return the verdict with the answer, and the tiles below it."""
-    lines = _verdict_lines(head, width)
-    for tiles, widths in _tile_rows(head.tiles, width):
-        lines += [[], *_tile_row(tiles, widths)]
-        lines += _paragraphs(map(head.hint_of, tiles), width, "dim", _EDGE, _EDGE)
+    return [*verdict_lines(head, width), *tile_lines(head, width)]
+
+
+def verdict_lines(head: Headline, width: int) -> list[StyledLine]:
+    badge = head.badge
+    fitted = first_line(head, width)
+    line: StyledLine = [(f"{badge.glyph} {fitted.verdict}".strip(), _emphasis_of(badge.tone))]
+    if fitted.beside:
+        line.append((SEPARATOR + fitted.beside, "strong"))
+    return [line, *paragraph(fitted.below, width, "strong", "  ")]
+
+
+def _piped_verdict_lines(head: Headline, width: int) -> list[StyledLine]:
+    """Return the verdict without a glyph, since scripts read the first word."""
+    fitted = first_line(head, width)
+    separator = "; " if ":" in head.badge.state else ": "
+    text = separator.join(filter(None, (fitted.verdict, fitted.beside)))
+    return [[(text, "plain")], *paragraph(fitted.below, width, first="    ")]
+
+
+def _emphasis_of(tone: Tone) -> Style:
+    return "strong" if tone == "plain" else tone
+
+
+def fact_lines(head: Headline, width: int) -> list[StyledLine]:
+    """Return the facts side by side, each in its tone."""
+    lines: list[StyledLine] = []
+    room = 0
+    for untrusted, tone in head.facts:
+        text = one_line(untrusted, 2000)
+        if cell_width(SEPARATOR + text) <= room:
+            lines[-1] += [(SEPARATOR, "dim"), (text, tone)]
+        else:
+            lines += paragraph(text, width, tone, hang="  ")
+        room = width - sum(cell_width(part) for part, _ in lines[-1])
     return lines
 
 
-def _verdict_lines(head: Headline, width: int) -> list[StyledLine]:
-    """Return the verdict, followed by as many clauses of the subject as fit in its line, and below it by the rest."""
-    badge = head.badge
-    style: Style = "strong" if badge.tone == "plain" else badge.tone
-    lines = paragraph(f"{badge.glyph} {badge.text}".strip(), width, style, hang="  ")
-    room = width - cell_width(lines[-1][0][0] + " · ")
-    subject = one_line(head.subject, 2000)
-    beside, *below = packed(_CLAUSE_END.split(subject), room)
-    if subject and cell_width(beside) > room:
-        beside, *below = packed(subject.split(" "), room)
-    if cell_width(beside) > room:
-        return [*lines, *paragraph(subject, width, "strong", "  ")]
-    if beside:
-        lines[-1].append((f" · {beside}", "strong"))
-    return [*lines, *paragraph(" ".join(below), width, "strong", "  ")]
+def tile_lines(head: Headline, width: int) -> list[StyledLine]:
+    """Return the rows of tiles, each after an empty line, and their circumstances."""
+    lines: list[StyledLine] = []
+    for tiles, widths in _tile_rows(head.tiles, width):
+        lines += [[], *_tile_row(tiles, widths)]
+    return lines + paragraph(SEPARATOR.join(head.circumstances), width)
 
 
 def _tile_texts(tile: Tile) -> list[str]:
@@ -123,30 +165,40 @@ def _tile_rows(tiles: Sequence[Tile], width: int) -> list[tuple[Sequence[Tile], 
 
 
 def _tile_row(tiles: Sequence[Tile], widths: Sequence[int]) -> Iterator[StyledLine]:
+    """Yield the line of the names, that of the values, and those of the details."""
     for number, texts in enumerate(zip_longest(*map(_tile_texts, tiles), fillvalue="")):
         line: StyledLine = []
         for tile, text, width in zip(tiles, texts, widths, strict=False):
-            edge: Style = "dim" if tile.tone == "plain" else tile.tone
-            styles: tuple[Style, ...] = ("plain", "strong" if tile.tone == "plain" else tile.tone, "dim")
-            line += [
-                (_EDGE, edge),
-                (text if tile is tiles[-1] else padded(text, width - len(_EDGE)), styles[min(number, 2)]),
-            ]
+            styles_by_line: dict[int, Style] = {0: "plain", 1: _emphasis_of(tile.tone)}
+            cell = text if tile is tiles[-1] else padded(text, width - len(_EDGE))
+            line.append((_EDGE, "dim" if tile.tone == "plain" else tile.tone))
+            line.append((cell, styles_by_line.get(number, "dim")))
         yield line
 
 
 def remark_lines(remarks: Iterable[Remark], width: int) -> list[StyledLine]:
-    """Return each remark's first line, its evidence, and what to do."""
+    """Return each remark with its advice, followed by its proof."""
     lines: list[StyledLine] = []
     for remark in remarks:
-        lines += paragraph(remark.text, width, remark.tone, f"{remark.glyph} ")
+        lines += _statement_lines(remark, width)
         lines += _example_lines(remark.example, width)
-        lines += [line for note in remark.evidence.notes for line in paragraph(note, width, first="  ", hang="    ")]
-        chart = evidence_chart_lines(remark.evidence, width - 2)
-        lines += [[(f"  {text}", "bad" if is_violation else "plain")] for text, is_violation in chart]
+        lines += _paragraphs(remark.evidence.notes, width, first="  ", hang="    ")
+        for text, is_violation in evidence_chart_lines(remark.evidence, width - 2):
+            lines.append([(f"  {text}", "bad" if is_violation else "plain")])
         lines += paragraph(remark.aftermath, width, first="  ", hang="    ")
-        lines += paragraph(remark.next_step, width, "dim", "  → ")
     return lines
+
+
+def _statement_lines(remark: Remark, width: int) -> list[StyledLine]:
+    """Return what was found, with the advice beside it if there is room, and else below it."""
+    lines = paragraph(remark.text, width, remark.tone, f"{remark.glyph} ")
+    if not remark.next_step:
+        return lines
+    advice = f" {_ADVICE_MARK}{one_line(remark.next_step, 2000)}"
+    if lines and cell_width(lines[-1][0][0] + advice) <= width:
+        lines[-1].append((advice, "dim"))
+        return lines
+    return [*lines, *paragraph(remark.next_step, width, "dim", f"  {_ADVICE_MARK}")]
 
 
 def _example_lines(example: Table, width: int) -> list[StyledLine]:
@@ -176,52 +228,49 @@ def other_violation_lines(other: OtherViolation, width: int) -> list[StyledLine]
 
 def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool]]:
     """Return (text, is a violation) for each event's row of the chart, followed by the row of the time axis."""
-    bars = evidence.bars
-    if not bars:
+    if not evidence.bars:
         return []
-    lane = max(cell_width(one_line(bar.lane)) for bar in bars)
-    heads = [
-        f"{'✗' if bar.violation else ' '} {padded(one_line(bar.lane), lane)}  {one_line(bar.label)}" for bar in bars
-    ]
-    left = min(max(map(cell_width, heads)), width - _MIN_AXIS_WIDTH - 2)
-    cells = width - left - 2
+    lane_width = max(cell_width(one_line(bar.lane)) for bar in evidence.bars)
+    labels = []
+    for bar in evidence.bars:
+        mark = "✗" if bar.violation else " "
+        labels.append(f"{mark} {padded(one_line(bar.lane), lane_width)}  {one_line(bar.label)}")
+    label_width = min(max(map(cell_width, labels)), width - _MIN_AXIS_WIDTH - 2)
+    axis_width = width - label_width - 2
     first, last = evidence.time_range
+
+    def column_of(at: float) -> int:
+        return round((at - first) / ((last - first) or 1) * (axis_width - 1))
+
     lines = []
-    for head, bar in zip(heads, bars, strict=True):
-        start, end = (round((at - first) / ((last - first) or 1) * (cells - 1)) for at in (bar.start, bar.end))
-        drawn = "·" * start + "━" * max(1, end - start + 1)
-        is_too_long = cell_width(head) > left
-        if is_too_long:
-            lines += [(line, bar.violation) for line in wrapped(head, width, hang="    ")]
-        lines.append((f"{padded('' if is_too_long else head, left)}  {drawn:·<{cells}}", bar.violation))
+    for label, bar in zip(labels, evidence.bars, strict=True):
+        start = column_of(bar.start)
+        drawn = "·" * start + "━" * max(1, column_of(bar.end) - start + 1)
+        if cell_width(label) > label_width:
+            lines += [(line, bar.violation) for line in wrapped(label, width, hang="    ")]
+            label = ""
+        lines.append((f"{padded(label, label_width)}  {drawn:·<{axis_width}}", bar.violation))
     low = evidence.time_text(first)
-    high = evidence.time_text(last)
-    return [*lines, (f"{'':<{left}}  {low} {high.rjust(cells - len(low) - 1)}", False)]
+    high = evidence.time_text(last).rjust(axis_width - len(low) - 1)
+    return [*lines, (f"{'':<{label_width}}  {low} {high}", False)]
 
 
 def section_lines(section: Section, width: int) -> list[StyledLine]:
     """Return the section's table, below its lead, whose first sentence stands in for the table's title."""
-    styles: Iterable[Style] = chain(["strong"], repeat("dim"))
-    lead = [
-        line
-        for text, style in zip(section.lead, styles, strict=False)
-        for line in paragraph(text, width, style, hang="    ")
-    ]
     table = section.table
-    title: list[StyledLine] = [[(table.title, "title")]] if table and table.title and not lead else []
+    lines = _paragraphs(section.lead[:1], width, "strong", hang="    ")
+    lines += _paragraphs(section.lead[1:], width, "dim", hang="    ")
+    if table and table.title and not lines:
+        lines.append([(table.title, "title")])
+
     if section.bars is not None:
         table = section.bars.numbers
-        rows = _bar_lines(section.bars, width)
+        lines += _bar_lines(section.bars, width)
     elif table.heading:
-        rows = table.styled_lines(width)
+        lines += table.styled_lines(width)
     else:
-        rows = _pair_lines(table, width)
-    return [
-        *lead,
-        *title,
-        *rows,
-        *(line for note in table.shown_notes for line in paragraph(note, width, "dim", hang="  ")),
-    ]
+        lines += _pair_lines(table, width)
+    return lines + _paragraphs(table.shown_notes, width, "dim", hang="  ")
 
 
 def _bar_lines(picture: ChangeBars, width: int) -> list[StyledLine]:
@@ -232,13 +281,18 @@ def _bar_lines(picture: ChangeBars, width: int) -> list[StyledLine]:
 
 def _pair_lines(table: Table, width: int) -> list[StyledLine]:
     """Return rows of a name and a value. The values are aligned and wrapped; a long name gets a line of its own."""
-    longest = max(width * 3 // 5, width - 1 - max((cell_width(row[1]) for row in table.rows), default=0))
-    left = max((cell_width(name) + 2 for name, _ in table.rows if 0 < cell_width(name) < longest), default=0)
+    widest_value = max((cell_width(value) for _, value in table.rows), default=0)
+    name_limit = max(width * 3 // 5, width - 1 - widest_value)
+    name_widths = [cell_width(name) for name, _ in table.rows]
+    indent = max((size + 2 for size in name_widths if 0 < size < name_limit), default=0)
+
+    tones: Iterable[Tone] = chain(table.tones, repeat("plain"))
     lines: list[StyledLine] = []
-    for (name, value), tone in zip(table.rows, chain(table.tones, repeat("plain")), strict=False):
-        if cell_width(name) >= longest:
+    for (name, value), tone in zip(table.rows, tones, strict=False):
+        if cell_width(name) >= name_limit:
             lines += paragraph(name, width, "dim")
             name = ""
-        for number, part in enumerate(paragraph(value, width - left, tone)):  # type: ignore[arg-type]
-            lines.append([(padded("" if number else name, left), "dim"), *part])
+        for part in paragraph(value, width - indent, tone):
+            lines.append([(padded(name, indent), "dim"), *part])
+            name = ""
     return lines

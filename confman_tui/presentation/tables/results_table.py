@@ -8,6 +8,7 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import exact_per_cent, milliseconds, rate, three_digits
 from confman_tui.measurement.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
+from confman_tui.presentation.tables.node_work import node_timings_note
 from confman_tui.presentation.tables.run_tables import operations_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import one_line
@@ -17,7 +18,7 @@ from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.settings.scenarios import builtin_names, by_name
 
 _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
-_OPTIONAL_COLUMNS = ("keys", "p95 ms", "max ms", "requests", "p50 ms")
+_OPTIONAL_COLUMNS = ("keys", "p95 ms", "max ms", "requests", "p99 ms")
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
 _REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum"
@@ -98,7 +99,7 @@ def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNames) -> 
         ]
         texts += [*notes.read_distribution_notes(result, name_of), *notes.redirect_notes(result)]
         if len(results) > 1:  # a single run has these in its warnings and tables
-            texts += [notes.users_note(result), notes.bottleneck_numbers_note(result)]
+            texts += [notes.users_note(result), notes.bottleneck_numbers_note(result), node_timings_note(result)]
             texts.append(", ".join(f"{label} {value}" for label, value in further_metric_texts(result)))
             texts += notes.read_outage_texts(result.availability, result.outcome.reads_ok > 0, name_of)
         found += [f"{one_line(result.name, 40)}: {text}" for text in texts if text]

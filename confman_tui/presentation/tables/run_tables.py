@@ -20,8 +20,6 @@ from confman_tui.core.text.numbers import (
     three_digits,
 )
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.measurement.failure_causes import Cause
-from confman_tui.measurement.failure_rows import HasErrorTexts, failure_rows
 from confman_tui.measurement.generator_use import GeneratorUse
 from confman_tui.measurement.outcome import NodeOutcome, RunOutcome
 from confman_tui.measurement.sample import SecondSample
@@ -139,7 +137,7 @@ def repeats_table(result: ScenarioResult) -> Table:
         for cells in [[format_metric(name, getattr(run, name)) for name in METRIC_LABELS]]
     ]
     heading = ("", *METRIC_LABELS.values(), "failed")
-    return Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms", "p50 ms"))
+    return Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms"))
 
 
 def repeat_statistics_table(result: ScenarioResult) -> Table:
@@ -170,14 +168,6 @@ def node_times_table(result: ScenarioResult, name_of: NodeNames) -> Table:
         for time in result.node_times
     ]
     return Table("Seconds out of service", ("node", "no response", "not ready", "behind") if rows else (), rows)
-
-
-def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int) -> Table:
-    """Tabulate only the causes, for a brief page."""
-    rows = [
-        (cause, count(many), exact_per_cent(many, total_requests)) for cause, many in failure_rows(cause_counts, errors)
-    ]
-    return Table("Failures by cause", ("cause", "requests", "of all"), rows, optional_columns=("of all",))
 
 
 def node_requests_table(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> Table:
@@ -335,9 +325,7 @@ def operations_table(result: ScenarioResult) -> Table:
         )
         for kind, part in (outcome.named or outcome.operations).items()
     ]
-    return Table(
-        "Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests", "p50 ms")
-    )
+    return Table("Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests"))
 
 
 def live_operations_table(sample: SecondSample | None) -> Table:

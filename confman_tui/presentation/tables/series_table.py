@@ -51,9 +51,7 @@ def metrics_by_step_table(series: RunSeries, scenario: str) -> Table:
             )
         )
     heading = (*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")
-    return Table(
-        f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms", "± 95 %")
-    )
+    return Table(f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "± 95 %"))
 
 
 def trial_outcome_text(trial: Trial) -> str:
@@ -74,6 +72,6 @@ def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
         rows.append((str(number), text, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
     heading = ("#", "result", "offered", "achieved", "p50 ms", "p99 ms", "max ms", "failed")
-    optional = ("max ms", "p50 ms", "achieved")
+    optional = ("max ms", "achieved")
     title = f"Trials, in {capacity.unit}"
     return Table(title, heading, rows, texts=2, optional_columns=optional, long_columns=("result",))

@@ -18,7 +18,7 @@ class HuntDialog(ResultDialog):
         return self._latest()
 
     def update_content(self) -> None:
-        page = self._latest()
+        page = self.as_shown(self._latest())
         self.write("verdict", head_block(page))
         others = map(other_violation_block, page.other_violations)
         self.write("rest", *others, page.events, *page.sections, *closing_blocks(page))

@@ -29,5 +29,7 @@ class SuiteDialog(ResultDialog):
         self._write_report()
 
     def update_content(self) -> None:
-        self.write("verdict", head_block(self._page))
-        self.write("rest", *self._page.sections[:1], self._page.events, *self._page.sections[1:])
+        page = self.as_shown(self._page)
+        numbers = page.main_sections[:1]
+        self.write("verdict", head_block(page, *numbers, with_tiles=False))
+        self.write("rest", page.events, *(section for section in page.sections if section not in numbers))

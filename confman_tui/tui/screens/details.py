@@ -62,8 +62,9 @@ class DetailsDialog(ResultWithElections):
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""
         page = self.as_shown(page)
-        wide = (section for section in sections_in(page, "wide") if section.brief or section.in_details)
-        self.write("verdict", head_block(page), *wide)
+        wide = [section for section in page.further_sections if section.place == "wide"]
+        shown = [section for section in wide if section.brief or section.in_details]
+        self.write("verdict", head_block(page, *page.main_sections), *shown)
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2
         self.offer_elections(page.elections)

@@ -14,10 +14,12 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
+from confman_tui.presentation.building.remarks import limit_advice
 from confman_tui.presentation.graphs.graph import Graph
 from confman_tui.presentation.page import OtherViolation, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
+from confman_tui.results.pacing import THINK_TIME
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
@@ -33,7 +35,10 @@ Block = Table | Section | Callable[[int, ThemeStyles], list[Content]]
 class ResultDialog(Dialog[None]):
     """Base of dialogs that show a live-updating result. Subclasses name their `PLACES`, and fill them."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("q", "dismiss_dialog", "Close", show=False),
+        Binding("enter", "unfold_or_close", "Proof", show=False),
+    ]
     PLACES: ClassVar[Sequence[str]] = ("verdict", "rest")
     """The IDs of the dialog's parts, from the top down: ``graphs`` is filled by `draw`, any other by `write`."""
 
@@ -42,6 +47,8 @@ class ResultDialog(Dialog[None]):
         self._title = title
         self._renderer = renderer
         self._last_drawn_inputs: object = None
+        self._has_folded_text = False
+        self._is_unfolded = False
 
     def compose(self) -> ComposeResult:
         with Box(self._title, self.border_keys, wide=True):
@@ -82,13 +89,26 @@ class ResultDialog(Dialog[None]):
             place.styles.min_width = widest if widest > width else None
         place.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
 
+    def action_unfold_or_close(self) -> None:
+        if self._has_folded_text and not self._is_unfolded:
+            self._is_unfolded = True
+            self.update_content()
+        else:
+            self.action_dismiss_dialog()
+
     def as_shown(self, page: ResultPage) -> ResultPage:
-        """Return the page with diagnostics only for ``--verbose``, and with the capacity search's key in place of its
-        command, if this app has the key."""
+        """Return the page folded until enter is pressed, and without diagnostics; with ``--verbose``, whole."""
         host = cast(DialogHost, self.app)
         if key := host.shown_key("capacity"):
-            page = replace(page, head=replace(page.head, limit_finder=f"{key} on the dashboard"))
-        return page if host.is_verbose else page.without_diagnostics()
+            page = replace(page, notes=tuple(_with_capacity_key(note, key) for note in page.notes))
+        if host.is_verbose:
+            return page
+        page = page.without_diagnostics()
+        if self._is_unfolded:
+            return page
+        page = page.folded("enter")
+        self._has_folded_text |= bool(page.folded_hint)
+        return page
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
         """Show the graphs in the ``graphs`` container, skipping None."""
@@ -105,19 +125,37 @@ def text_block(*sentences: tuple[str, Tone]) -> Table:
     return Table.of_pairs("", *(("", sentence, tone) for sentence, tone in sentences))
 
 
-def head_block(page: ResultPage) -> Block:
-    """Return what every result starts with: the verdict, the tiles, and the warnings and notes with their evidence."""
+def _with_capacity_key(note: Remark, key: str) -> Remark:
+    if note.kind == THINK_TIME and note.advice:
+        return replace(note, advice=limit_advice(f"{key} on the dashboard"))
+    return note
+
+
+def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> Block:
+    """Return what every result starts with: the verdict, the tiles and the tables of ``numbers``, and then the
+    failures, warnings and notes. Without tiles, their facts follow the first table, as in printed text."""
 
     def lines(width: int, theme: ThemeStyles) -> list[Content]:
-        problems = [line for problem in page.file_problems for line in text.paragraph(problem, width, "warn", "▲ ")]
-        intro = [line for sentence in page.intro for line in text.paragraph(sentence, width, hang="  ")]
-        prominent = (check for check in page.passed_checks if check.is_prominent)
-        remarks = remarks_block((*page.warnings, *page.notes, *prominent))(width, theme)
-        return [
-            *styled_contents([*problems, *text.head_lines(page.head, width), *intro], theme),
-            *([Content(), *remarks] if remarks else ()),
-            *([Content(), *styled_contents(text.repeat_lines(page, width), theme)] if page.repeat_commands else ()),
-        ]
+        shown = text.verdict_lines(page.head, width)
+        for problem in page.file_problems:
+            shown += text.paragraph(problem, width, "warn", "▲ ")
+        for sentence in page.intro:
+            shown += text.paragraph(sentence, width, hang="  ")
+
+        if with_tiles:
+            shown += text.tile_lines(page.head, width)
+            groups = [text.section_lines(section.beside_tiles(), width) for section in numbers]
+        else:
+            groups = [text.section_lines(section, width) for section in numbers] or [[]]
+            groups[0] += text.fact_lines(page.head, width)
+
+        prominent = [check for check in page.passed_checks if check.is_prominent]
+        remarks = text.remark_lines((*page.warnings, *page.notes, *prominent), width)
+        groups.append(remarks + text.paragraph(page.folded_hint, width, "dim", "  "))
+        groups.append(text.repeat_lines(page, width))
+        for group in filter(None, groups):
+            shown += [[], *group]
+        return styled_contents(shown, theme)
 
     return lines
 

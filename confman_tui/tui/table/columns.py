@@ -41,6 +41,8 @@ OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
+_RANKS_WITH_CHANGE = {"p50": 2, "p99": 4}
+"""The change, and the key counts that qualify it, take the place of p99 and not that of p50."""
 HOTKEY_COLUMN_WIDTH = 3
 RUNNING_MARKER = "▸ "
 CURSOR = "›"
@@ -62,7 +64,9 @@ def columns_for(
     name_column, users_column, time_column, keys_column, *others = COLUMNS
     if widths := [cell_len(text) for text in key_counts]:
         keys_column = replace(keys_column, width=max(keys_column.width, *widths), rank=2)
-    if widths or open_loop:
+    if with_change:
+        others = [replace(column, rank=_RANKS_WITH_CHANGE.get(column.title, column.rank)) for column in others]
+    if widths or open_loop or with_change:
         name_column = replace(name_column, width=cell_len(name_column.title))  # it gives up its reserve
     name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
     if widths := [len(text) for text in changed_users]:

@@ -59,11 +59,12 @@ def in_order(text, *parts):
     return places == sorted(places)
 
 
-def test_the_page_has_verdict_bars_differences_table_and_graphs_in_this_order(tmp_path):
+def test_the_page_has_verdict_bars_table_graphs_and_differences_in_this_order(tmp_path):
     two_labels(tmp_path, cluster=ClusterInfo(nodes=NODES, demo=True, fsync=True), git_commit="b" * 40)
     assert report(tmp_path, "before..after") == f"report: {tmp_path / 'report.html'}"
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
-    assert in_order(page, "✗ worse: ", 'class="bars"', "fsync", "bbbbbbbbbb", "What differed", "Throughput by run")
+    assert in_order(page, "✗ worse: ", 'class="bars"', "throughput req/s", "Throughput by run", "What differed")
+    assert in_order(page, "fsync", "bbbbbbbbbb", "What differed")
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert text == report(tmp_path, "before", "after", "--format", "markdown")
     assert in_order(text, "## **❌ worse: ", "before → after", "| throughput req/s |", "| fsync | off | on |")

@@ -36,7 +36,8 @@ def test_the_scenarios_fit_with_whole_names_and_aligned_columns(names, width):
     lines = lines_of(table, width)
     assert max(map(cell_len, lines)) <= width
     assert all(any(line.startswith(row[0]) for line in lines) for row in table.rows)
-    assert {"failed", "req/s", "p99"} <= set(lines[0].split())
+    assert {"failed", "req/s", "p50"} <= set(lines[0].split())
+    assert "p99" in lines[0] or width < 60
     ends = {cell_len(line.partition(" %)")[0]) for line in lines if " %)" in line}
     assert ends == {cell_len(lines[0].partition("failed")[0]) + len("failed") - len(" %)")}
     if width >= 70:

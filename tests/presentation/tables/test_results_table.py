@@ -29,16 +29,17 @@ def test_the_table_of_a_series():
         result_samples.result("read-10u", outcome=reads, elections=(), verification=None),
     ]
     assert in_pipe(*series).splitlines() == [
-        "passed: 2 scenarios, max 531.0 req/s at p99 110 ms (read-10u), 1 election (killed by the drill),",
-        "    1.62 ± 0.02 s write downtime, 12 of 9,297 requests failed, 0 of 1,320 acknowledged writes lost",
-        "",
-        "✓ durability passed: 0 lost of 1,320 acknowledged writes",
-        "· think time caps write-10u; `confman-tui capacity` finds the limit",
+        "passed: 2 scenarios, 1.62 s write downtime, 0 lost",
         "",
         "scenario   requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
         "write-10u     1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
         "read-10u      7,965            0  531.0    0.51    81.2     110   1,630  1,000",
         "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
+        "1.62 ± 0.02 s write downtime · 0 of 1,320 acknowledged writes lost",
+        "1 election (killed by the drill)",
+        "",
+        "· think time caps write-10u",
+        "✓ durability passed: 0 lost of 1,320 acknowledged writes",
         "",
         "Failed requests, write-10u",
         "cause      node  reply           requests  first  last",
@@ -165,7 +166,7 @@ def test_a_leader_stall_is_not_counted_as_an_election():
     lines = in_pipe(result_samples.result(elections=(stall,))).splitlines()
     assert "election" not in lines[0]
     assert any(line.endswith("127.0.0.1:6100 leads again, still in term 1 after 0.96 s") for line in lines)
-    assert " 1 election (" in in_pipe(result_samples.result(elections=(stall, result_samples.election())))
+    assert "1 election (" in in_pipe(result_samples.result(elections=(stall, result_samples.election())))
 
 
 def test_elections_are_counted_by_cause_and_say_what_speaks_for_it():
