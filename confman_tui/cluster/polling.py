@@ -4,6 +4,9 @@
 persistent connection. Polls follow a fixed schedule and never overlap: with an interval of 0.25 s, a poll that is sent
 at 0 s and times out at 0.39 s is followed by the one that is due at 0.5 s. A poll is also skipped if it falls due too
 soon after the node has throttled or denied one. `core.silence` explains the intervals and the timeout.
+
+The times at which polls are due are called slots. Slot 0 is the start of the schedule, and a change of the interval
+starts a new schedule, so that all nodes are polled at once.
 """
 
 from __future__ import annotations
@@ -52,23 +55,28 @@ MAX_HANDSHAKE_ROUND_TRIPS = 3
 STAGGER_S = 0.004
 """The delay between the polls of two nodes, so that one node's latency excludes our work for the others."""
 RECENT_STATUS_S = 30.0
+"""How long `Poller.got_status_lately` remembers that a node responded with some HTTP status."""
 
 
 def _failed_poll(node: str, sent: float, received: float, http_status: int, body: bytes, error: StatusError) -> Poll:
+    """Return the poll for a response that is not a valid status."""
+    is_other_program = error.foreign
     if isinstance(error, StatusRefusedError):
         kind = PollKind(error.refusal)
-    elif error.foreign and is_proxy_error(http_status, body):
+    elif is_other_program and is_proxy_error(http_status, body):
         kind = PollKind.RESET
-    elif http_status >= 500 and (error.foreign or http_status != HTTPStatus.SERVICE_UNAVAILABLE):
+    elif http_status >= 500 and (is_other_program or http_status != HTTPStatus.SERVICE_UNAVAILABLE):
         kind = PollKind.SERVER_ERROR  # a 503 in the system's format is a status with impossible values
+    elif is_other_program:
+        kind = PollKind.UNKNOWN_SYSTEM
     else:
-        kind = PollKind.UNKNOWN_SYSTEM if error.foreign else PollKind.WRONG
+        kind = PollKind.WRONG
     return Poll(node, sent, received, kind, detail=str(error), failed_with=http_status)
 
 
 def _poll_from_status(node: str, sent: float, received: float, status: Status) -> Poll:
     leader = status.leader
-    if leader is not None and status.member is None:
+    if leader is not None and status.member is None:  # a node without an ID of its own names its leader by address
         leader = normalise(leader)
         if leader is None:
             detail = f"leader {printable_line(json.dumps(status.leader), 60)} is not a node address"
@@ -137,10 +145,12 @@ class _NodePoller:
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
         self._connected = False
         self._slow_to_connect = node.startswith("https:") or not is_loopback(node)
-        """Whether connecting plus the request may exceed the deadline, although each step is in time."""
+        """Whether connecting plus the request may exceed the timeout, although each round trip is in time. A request
+        that must connect then gets more time. This is a guess at first, and then follows from the latest response."""
         self.throttle = Throttle(DEFAULT_POLL_S)
         """Slows the polls down while the node throttles or denies them."""
         self._retry_after = ""
+        """The Retry-After header of the latest response."""
         self.status_seen_at: dict[int, float] = {}
         """When the node last responded with each HTTP status."""
         self.reset_status_parser()
@@ -151,19 +161,22 @@ class _NodePoller:
 
     def _set_auth_headers(self, headers: Mapping[str, str]) -> None:
         self._auth_headers = headers
-        self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
+        self._request_cache: dict[tuple[str, bytes | None], httpx.Request] = {}
 
     def build_request(self, template: HttpRequest) -> httpx.Request:
+        """Return the request to this node with the present credentials. It is reused until they change."""
         if self.token is not None and self.token.headers is not self._auth_headers:
             self._set_auth_headers(self.token.headers)
-        key = (template.path, template.body)
-        if (request := self._requests.get(key)) is None:
+        cache_key = (template.path, template.body)
+        request = self._request_cache.get(cache_key)
+        if request is None:
             headers = {**self._auth_headers, **template.headers, "Connection": "keep-alive"}
             request = httpx.Request(template.method, self._node + template.path, content=template.body, headers=headers)
-            self._requests[key] = request
+            self._request_cache[cache_key] = request
         return request
 
     async def _send(self, template: HttpRequest) -> tuple[int, bytes]:
+        """Send one request within the timeout, and return the response's HTTP status and body."""
         request = self.build_request(template)
         limit_s = self._timeout_s
         if self._slow_to_connect and not self._connected:
@@ -173,77 +186,100 @@ class _NodePoller:
             async with asyncio.timeout(limit_s):
                 response = await self._transport.handle_async_request(request)
         except TimeoutError:
-            if self._clock() - began > limit_s + DEFAULT_POLL_TIMEOUT_S:
+            is_timer_late = self._clock() - began > limit_s + DEFAULT_POLL_TIMEOUT_S
+            if is_timer_late:
                 raise _ProcessStalledError from None
             raise
         body = b"".join(response.iter_raw())
-        if body[:1] != b"{" or len(body) > MAX_HEALTH_BYTES:
+        looks_like_status = body[:1] == b"{" and len(body) <= MAX_HEALTH_BYTES
+        if not looks_like_status:
             _reject_bad_response(response.status_code, response.headers, body)
         self._retry_after = "" if response.status_code == 200 else response.headers.get("retry-after", "")
         self.status_seen_at[response.status_code] = began
         return response.status_code, body
 
     async def poll(self) -> Poll:
+        """Poll the node once. If it throttles or denies the poll, `Poll.pause_s` says how long it is left alone."""
         poll = await self._poll_with_login()
         if self.token is not None and not poll.lacks_status:
             self.token.record_poll(poll.kind)
-        if not poll.kind.is_refusal:
-            self.throttle.record_served()
-            return poll
-        self.throttle.record_throttled(poll.sent, poll.answered, retry_after_s(self._retry_after))
-        return replace(poll, pause_s=self.throttle.next_at - poll.answered)
+        if poll.kind.is_refusal:
+            self.throttle.record_throttled(poll.sent, poll.answered, retry_after_s(self._retry_after))
+            return replace(poll, pause_s=self.throttle.next_at - poll.answered)
+        self.throttle.record_served()
+        return poll
 
     async def _poll_with_login(self) -> Poll:
+        """Send requests until the parser has the whole status, or one fails. If the node denies one, try to log in."""
         sent = self._clock()
-        parser = self._parser
+        parser = self._parser  # a poll stays with its parser, even if `reset_status_parser` is called meanwhile
         poll = None
-        requests = 0
+        request_count = 0
         renewal = None
         try:
             while poll is None:
                 request_sent = self._clock()
-                requests += 1
+                request_count += 1
                 http_status, body = await self._send(parser.status_request)
                 received = self._clock()
-                was_connected = self._connected
+
+                response_time_s = received - request_sent
+                had_time_to_connect = self._slow_to_connect and not self._connected
                 self._connected = True
-                if self._slow_to_connect and not was_connected and received - request_sent > self._timeout_s:
-                    sent = received  # a response counts for its time of sending: repeat, now that we are connected
+                if had_time_to_connect and response_time_s > self._timeout_s:
+                    # A status is dated to its poll's sending, which is too long ago. Ask again, now that we are
+                    # connected.
+                    sent = received
                     continue
-                handshake_s = (received - request_sent) * MAX_HANDSHAKE_ROUND_TRIPS
-                self._slow_to_connect = handshake_s > self._timeout_s / 2
+                expected_handshake_s = response_time_s * MAX_HANDSHAKE_ROUND_TRIPS
+                self._slow_to_connect = expected_handshake_s > self._timeout_s / 2
+
                 try:
                     status = read_status(self._system, parser, http_status, body)
-                    poll = None if status is None else _poll_from_status(self._node, sent, received, status)
+                    if status is not None:  # otherwise the parser needs another request
+                        poll = _poll_from_status(self._node, sent, received, status)
                 except StatusError as error:
                     poll = _failed_poll(self._node, sent, received, http_status, body, error)
                     # only a node that is this system, and requires a login, gets the key or a token
                     if self.token is not None and poll.kind is PollKind.DENIED and not error.foreign:
-                        renewal = await self.token.renew(self._system.outcome(http_status, body).meaning, self._send)
+                        meaning = self._system.outcome(http_status, body).meaning
+                        renewal = await self.token.renew(meaning, self._send)
         except Exception as error:
+            # Any error becomes the node's state: if the poller ended, the node would no longer be polled.
             report_if_bug(error)
-            # The error becomes the node's state: if the poller ended, the node would no longer be polled.
-            is_rejected = isinstance(error, _BadResponseError)
-            kind, detail = (PollKind.UNKNOWN_SYSTEM, str(error)) if is_rejected else classify(error)
-            was_connected = self._connected
-            self._connected = False
-            self.reset_status_parser()
-            # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
-            # nothing about its present state. The request can be repeated, and a new connection shows the state.
-            if isinstance(error, _ProcessStalledError) or (was_connected and requests == 1 and kind is PollKind.RESET):
-                return await self._poll_with_login()
-            return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
-        return await self._after_renewal(poll if requests == 1 else replace(poll, requests=requests), renewal)
-
-    async def _after_renewal(self, poll: Poll, renewal: Renewal | None) -> Poll:
-        """Return what a denied poll amounts to, after the attempt to renew its token."""
-        if renewal is None or renewal is Renewal.DENIED:
+            return await self._after_error(error, sent, request_count)
+        if request_count != 1:
+            poll = replace(poll, requests=request_count)
+        if renewal is None:
             return poll
+        return await self._after_renewal(poll, renewal)
+
+    async def _after_error(self, error: Exception, sent: float, request_count: int) -> Poll:
+        """Return the failed poll for a request that raised, or poll again if the error says nothing about the node."""
+        if isinstance(error, _BadResponseError):
+            kind = PollKind.UNKNOWN_SYSTEM
+            detail = str(error)
+        else:
+            kind, detail = classify(error)
+        # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
+        # nothing about its present state. The request can be repeated, and a new connection shows the state.
+        was_old_connection_closed = self._connected and request_count == 1 and kind is PollKind.RESET
+        self._connected = False
+        self.reset_status_parser()
+        if was_old_connection_closed or isinstance(error, _ProcessStalledError):
+            return await self._poll_with_login()
+        return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=request_count)
+
+    async def _after_renewal(self, denied: Poll, renewal: Renewal) -> Poll:
+        """Return what a denied poll amounts to, after the attempt to renew its token."""
+        if renewal is Renewal.DENIED:
+            return denied
         if renewal is Renewal.RETRY:
             return await self._poll_with_login()
-        poll = replace(poll, answered=self._clock(), requests=poll.requests + 1)
+        poll = replace(denied, answered=self._clock(), requests=denied.requests + 1)
         if renewal is Renewal.TIMED_OUT:
             return replace(poll, kind=PollKind.TIMEOUT, detail=TIMED_OUT)
+        # Renewal.NO_LEADER: the node responds, but all that we learn is that it has no leader.
         return replace(poll, kind=PollKind.ANSWER, role="follower", detail="", lacks_status=True)
 
     async def aclose(self) -> None:
@@ -286,10 +322,11 @@ class Poller:
         self._schedule_start = 0.0
         """Since when, on the loop's clock, the present interval applies. Polls are due at its multiples (slots)."""
         self._interval_changed: dict[str, asyncio.Event] = {}
+        """For each node that is being polled, the event that wakes its task for a new schedule."""
         self._tasks: list[asyncio.Task[None]] = []
         self._pollers: dict[str, _NodePoller] = {}
-        self._terms: dict[str, int] = {}
-        self._skipped: set[str] = set()
+        self._term_by_node: dict[str, int] = {}
+        self._nodes_to_skip_once: set[str] = set()
         self.balancers: Collection[str] = ()
         """The endpoints that are load balancers. Each poll reconnects to them, and so may reach another member."""
 
@@ -302,7 +339,7 @@ class Poller:
 
     def add(self, nodes: Sequence[str]) -> None:
         """Start polling any of these nodes that are new. Call after `start`."""
-        self._nodes = tuple(dict.fromkeys((*self._nodes, *nodes)))
+        self._nodes = tuple(dict.fromkeys(self._nodes + tuple(nodes)))  # in order, without duplicates
         for index, node in enumerate(self._nodes):
             if node not in self._interval_changed:
                 self._interval_changed[node] = asyncio.Event()
@@ -314,10 +351,11 @@ class Poller:
 
     def got_status_lately(self, node: str, status: int) -> bool:
         """Return whether the node has responded to a poll with this HTTP status within `RECENT_STATUS_S`."""
-        return self._clock() - self._pollers[node].status_seen_at.get(status, -inf) < RECENT_STATUS_S
+        seen_at = self._pollers[node].status_seen_at.get(status, -inf)
+        return self._clock() - seen_at < RECENT_STATUS_S
 
     def skip_next_poll(self, node: str) -> None:
-        self._skipped.add(node)
+        self._nodes_to_skip_once.add(node)
 
     def set_interval(self, poll_s: float) -> None:
         """Change the interval, and poll at once."""
@@ -336,17 +374,20 @@ class Poller:
         await cancel_and_wait(tasks)
 
     def _report(self, poll: Poll) -> None:
-        if poll.term is not None and self._terms.setdefault(poll.node, poll.term) != poll.term:
-            # what the other nodes' parsers have cached may be from before the election
-            self._terms[poll.node] = poll.term
-            for node in self._pollers.keys() - {poll.node}:
-                self._pollers[node].reset_status_parser()
-        with reporting_unexpected():  # the cleanup still needs the polls
+        if poll.term is not None:
+            previous_term = self._term_by_node.get(poll.node, poll.term)
+            self._term_by_node[poll.node] = poll.term
+            if poll.term != previous_term:
+                # what the other nodes' parsers have cached may be from before the election
+                for other_node in self._pollers.keys() - {poll.node}:
+                    self._pollers[other_node].reset_status_parser()
+        with reporting_unexpected():  # polling survives a bug in the callback, since the cleanup still needs the polls
             self._on_poll(poll)
 
     async def _poll_forever(self, node: str, node_index: int) -> None:
         loop = asyncio.get_running_loop()
-        poller = self._pollers[node] = self._new_poller(node)
+        poller = self._new_poller(node)
+        self._pollers[node] = poller
         try:
             # The first poll does not wait for its slot, so that the cluster's state is known at once.
             self._report(await self._poll_node(poller, node))
@@ -358,11 +399,19 @@ class Poller:
                 is_new_schedule = schedule_start != last_schedule_start
                 stagger_s = 0.0 if self.poll_simultaneously else min(STAGGER_S, self.poll_s / len(self._nodes))
                 first_slot_at = schedule_start + node_index * stagger_s
-                slot = 0 if is_new_schedule else max(slot + 1, ceil((loop.time() - first_slot_at) / self.poll_s))
-                if not await self._wait_for_slot(node, first_slot_at + slot * self.poll_s):
-                    continue
-                is_skipped = node in self._skipped and not is_new_schedule
-                self._skipped.discard(node)
+                if is_new_schedule:
+                    slot = 0
+                else:
+                    # Slots that passed during a slow poll are left out.
+                    first_future_slot = ceil((loop.time() - first_slot_at) / self.poll_s)
+                    slot = max(slot + 1, first_future_slot)
+
+                is_slot_reached = await self._wait_for_slot(node, first_slot_at + slot * self.poll_s)
+                if not is_slot_reached:
+                    continue  # with the new schedule
+
+                is_skipped = node in self._nodes_to_skip_once and not is_new_schedule
+                self._nodes_to_skip_once.discard(node)
                 last_schedule_start = schedule_start
                 if not is_skipped and poller.throttle.take_turn(self._clock()):
                     self._report(await self._poll_node(poller, node))
@@ -381,10 +430,11 @@ class Poller:
         return False
 
     async def _poll_node(self, poller: _NodePoller, node: str) -> Poll:
-        late = asyncio.get_running_loop().call_later(LATE_POLL_S, self._on_late, node)
+        """Poll once, and call ``on_late`` meanwhile if that takes long."""
+        late_timer = asyncio.get_running_loop().call_later(LATE_POLL_S, self._on_late, node)
         try:
             return await poller.poll()
         finally:
-            late.cancel()
+            late_timer.cancel()
             if node in self.balancers:
                 await poller.aclose()

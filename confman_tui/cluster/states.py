@@ -1,6 +1,18 @@
-"""The known state of the cluster, as plain frozen values without clock or network. All times are seconds since the
-epoch on the program's steady clock (`confman_tui.core.clock`). A node is named by its base URL without a trailing
-slash, such as ``http://127.0.0.1:6100``."""
+"""The known state of the cluster, as plain frozen values without clock or network.
+
+A `Poll` is one node's response, or the lack of one. From all polls, `cluster.view` derives a `NodeView` of each node,
+the `ClusterView` that holds these, and a `Fact` for each change.
+
+Words that the whole package uses:
+
+- A node *names* the node that its status gives as the leader. It *claims* to lead if its status has the leader role.
+- A *refusal* is a poll that was throttled or denied. It says nothing about the node. Not to be confused with
+  ``REFUSED``, which is a refused connection: that node is down.
+- An *endpoint* is a URL that we poll, and a *member* is a node that the cluster lists (`cluster.membership`).
+
+All times are seconds since the epoch on the program's steady clock (`confman_tui.core.clock`). A node is identified by
+its base URL without a trailing slash, such as ``http://127.0.0.1:6100``.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +71,8 @@ class ListedVoters(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class Poll:
-    """The outcome of asking one node for its status. The observer's further checks of the node ride along."""
+    """The outcome of asking one node for its status. The observer attaches the latest results of its other requests
+    about the node: ``check``, ``listed``, ``new_connections`` and ``contacts``."""
 
     node: str
     sent: float
@@ -279,14 +292,19 @@ class ClusterView:
     @property
     def presumed_leader(self) -> str | None:
         """The leader or, while only its own polls time out, the node that all others go on following."""
-        named = {view.names_leader for view in self.nodes if view.is_evidence}
-        late = (view.node for view in self.nodes if view.state is NodeState.SILENT and named == {view.node})
-        return self.leader or next(late, None)
+        if self.leader:
+            return self.leader
+        named_leaders = {view.names_leader for view in self.nodes if view.is_evidence}
+        for view in self.nodes:
+            if view.state is NodeState.SILENT and named_leaders == {view.node}:
+                return view.node
+        return None
 
     @property
     def majority_refuses(self) -> bool:
-        """Whether so many nodes refuse the polls that an election among them would go unseen."""
-        return sum(view.state in REFUSAL_STATES for view in self.nodes) >= quorum_of(len(self.present))
+        """Whether so many nodes throttle or deny the polls that an election among them would go unseen."""
+        refusing_count = sum(view.state in REFUSAL_STATES for view in self.nodes)
+        return refusing_count >= quorum_of(len(self.present))
 
     @property
     def leader_is_hidden(self) -> bool:
@@ -298,13 +316,15 @@ class ClusterView:
         """Why nothing is known of the cluster now; None if a member responds, or some node was not polled yet."""
         if self.is_powered_off or any(view.is_evidence or view.state is NodeState.UNKNOWN for view in self.nodes):
             return None
-        return Blindness.REFUSED if any(view.state in REFUSAL_STATES for view in self.nodes) else Blindness.UNREACHABLE
+        if any(view.state in REFUSAL_STATES for view in self.nodes):
+            return Blindness.REFUSED
+        return Blindness.UNREACHABLE
 
     @property
     def is_away(self) -> bool:
         """Whether all nodes refuse connections, after some had responded. They have stopped, or a tunnel has closed."""
-        all_refuse = all(node.state is NodeState.REFUSED for node in self.present)
-        return all_refuse and not self.is_powered_off and any(node.last_answer for node in self.present)
+        all_are_down = all(node.state is NodeState.REFUSED for node in self.present)
+        return all_are_down and not self.is_powered_off and any(node.last_answer for node in self.present)
 
     @property
     def has_only_errors(self) -> bool:
@@ -314,21 +334,27 @@ class ClusterView:
 
     @property
     def member_lacks_leader(self) -> bool:
-        """Whether no leader is known, and a member says so. One that follows a leader we can't reach does not."""
-        says_so = any(view.is_evidence and view.state in _LEADERLESS_STATES for view in self.nodes)
-        return self.leader is None and (says_so or self.is_powered_off)
+        """Whether no leader is known, and a member confirms that or all nodes are powered off. A member that follows a
+        leader which we can't reach confirms nothing."""
+        member_confirms = any(view.is_evidence and view.state in _LEADERLESS_STATES for view in self.nodes)
+        return self.leader is None and (member_confirms or self.is_powered_off)
 
     @property
     def last_change_at(self) -> float:
         """When the leader or any node's state last changed."""
-        return max((self.leader_since or 0.0, *(view.since or 0.0 for view in self.nodes)))
+        change_times = [view.since or 0.0 for view in self.nodes]
+        change_times.append(self.leader_since or 0.0)
+        return max(change_times)
 
     @property
     def write_endpoint(self) -> str | None:
         """Where to send a request for the leader: to the leader or, if that is unreachable, to a follower."""
         if not (self.leader_has_no_endpoint or self.leader_is_unreachable):
             return self.leader
-        return next((url for url in self.ready if self.node(url).names_leader == self.leader), None)
+        for url in self.ready:
+            if self.node(url).names_leader == self.leader:
+                return url
+        return None
 
     def node(self, url: str) -> NodeView:
         for view in self.nodes:
@@ -339,18 +365,25 @@ class ClusterView:
     @property
     def unconfigured_leader(self) -> str | None:
         """The leader that all nodes report, if it is not a configured node. This program never writes to it."""
-        named = {view.names_leader for view in self.nodes if view.ready and view.state not in SILENT_STATES}
-        only = next(iter(named)) if len(named) == 1 else None
-        if self.leader is not None or only is None or any(view.node == only for view in self.nodes):
+        if self.leader is not None:
             return None
-        return only if "://" in only else None  # one that is named by its ID becomes `leader`
+        named_leaders = {view.names_leader for view in self.nodes if view.ready and view.state not in SILENT_STATES}
+        if len(named_leaders) != 1:
+            return None
+        named = named_leaders.pop()
+        if named is None or any(view.node == named for view in self.nodes):
+            return None
+        is_address = "://" in named  # a leader that is named by its ID becomes `leader` instead
+        return named if is_address else None
 
     @property
     def unidentified_leader(self) -> str | None:
         """The leader that the nodes name, if it matches no endpoint and no unlisted member. Either the members or their
         names are not what they seem, so no node is known to be a follower."""
         named = self.leader if self.leader_has_no_endpoint else self.unconfigured_leader
-        return None if named is None or self.membership.is_member(named) else named
+        if named is None or self.membership.is_member(named):
+            return None
+        return named
 
     @property
     def why_no_leader(self) -> str:

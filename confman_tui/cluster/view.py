@@ -2,6 +2,7 @@
 
 `LeaderTracker` decides who leads and what state each node is in. `ViewMachine` compares that before and after each
 poll, and reports each difference once. There is no I/O and no clock: the same polls always give the same view.
+`cluster.states` explains the words *names*, *claims* and *refusal*.
 
 Example: A leads B and C in term 2, and is killed.
 
@@ -14,6 +15,9 @@ Example: A leads B and C in term 2, and is killed.
 A fact is dated to when its poll was sent, and may have happened up to ``uncertainty_s`` earlier: at the node's previous
 poll. If the system reports no terms, all responses count as one term; if several nodes then claim to lead, the leader
 is the one that most nodes name.
+
+Had A's poll timed out instead, A might only be slow. Its LEADER_LOST is then only presumed, and FOLLOWS_DEAD_LEADER
+waits until other polls confirm the loss (`cluster.leader_loss`).
 """
 
 from __future__ import annotations
@@ -49,6 +53,7 @@ class ViewMachine:
         self.names = self._tracker.node_names
         """Maps the nodes' names for each other to endpoints."""
         self._short_names = short_names(self._tracker.nodes)
+        # What has been reported already, so that no fact is repeated. The pairs are (node, term).
         self._reported_elections: set[tuple[str, int]] = set()
         self._reported_split_claims: set[tuple[str, int]] = set()
         self._reported_stale_leaders: set[str] = set()
@@ -57,28 +62,27 @@ class ViewMachine:
         self._unconfigured_since = 0.0
         self._reported_unconfigured: str | None = None
         self.is_powered_off: Callable[[], bool] = lambda: False
+        """Returns `ClusterView.is_powered_off`. Set by whoever injects faults into the nodes."""
         self._has_terms = False
+        """Whether any node has ever reported a term."""
         self._presumed_loss: PresumedLoss | None = None
+        """The loss of the last leader, while only that leader's failed polls suggest it."""
         self._is_agreement_reported = False
         self.agreed_leader: str | None = None
         """The leader, serving or not, that all responding nodes name in the highest term; None while they differ."""
         self.agreed_since: float | None = None
         """When the poll was sent that first showed the agreement on `agreed_leader`; None without agreement."""
         self._facts: list[Fact] = []
+        """The facts of the poll that is being applied."""
         self.changed = False
         """Whether the last poll changed the leader, a term or a state; latencies don't count."""
         self._last_visible_state = self._change_detection_key()
 
     def _change_detection_key(self) -> tuple[object, ...]:
+        """Return everything whose change sets `changed`."""
         tracker = self._tracker
-        views = (node.view for node in tracker.nodes.values())
-        return (
-            tracker.membership,
-            tracker.leader,
-            tracker.term,
-            self._presumed_loss,
-            *((view.state, view.term, view.is_evidence) for view in views),
-        )
+        node_states = [(node.view.state, node.view.term, node.view.is_evidence) for node in tracker.nodes.values()]
+        return (tracker.membership, tracker.leader, tracker.term, self._presumed_loss, node_states)
 
     @property
     def membership(self) -> Membership:
@@ -110,81 +114,99 @@ class ViewMachine:
 
     def view(self, at: float) -> ClusterView:
         tracker = self._tracker
-        since = tracker.leader_since if tracker.leader is not None else None
-        views = tuple(node.view for node in tracker.nodes.values())
-        membership = None if tracker.membership.is_assumed else tracker.membership
-        term = tracker.term if self._has_terms else None
-        silent_leader = None if self._presumed_loss is None else self._presumed_loss.leader
-        return ClusterView(at, views, tracker.leader, term, since, membership, self.is_powered_off(), silent_leader)
+        return ClusterView(
+            at=at,
+            nodes=tuple(node.view for node in tracker.nodes.values()),
+            leader=tracker.leader,
+            term=tracker.term if self._has_terms else None,
+            leader_since=None if tracker.leader is None else tracker.leader_since,
+            known_membership=None if tracker.membership.is_assumed else tracker.membership,
+            is_powered_off=self.is_powered_off(),
+            silent_leader=None if self._presumed_loss is None else self._presumed_loss.leader,
+        )
 
     def apply(self, poll: Poll) -> tuple[Fact, ...]:
         """Process a poll and return its changes in causal order. Ignores a poll that is of an unknown node, arrives out
         of order, or reports the next leader with the old term, as etcd does for a moment."""
         tracker = self._tracker
         self.changed = False
-        if (node := tracker.nodes.get(poll.node)) is None or not tracker.admit_in_order(poll):
+        node = tracker.nodes.get(poll.node)
+        if node is None or not tracker.admit_in_order(poll):
             return ()
         self._facts = []
         if poll.kind.is_refusal:
             self._apply_refusal(node, poll)
-        elif not tracker.is_premature(poll):
-            self._apply_observation(node, poll)
-        else:
+        elif tracker.is_premature(poll):
             return ()
+        else:
+            self._apply_observation(node, poll)
         before = self._last_visible_state
         self._last_visible_state = self._change_detection_key()
         self.changed = self._last_visible_state != before
         return tuple(self._facts)
 
     def _apply_refusal(self, node: NodeRecord, poll: Poll) -> None:
-        """Mark the node's state as unknown once its last real poll is out of date. That changes nothing else."""
-        if node.poll is None or poll.answered + poll.pause_s - node.poll.answered > MAX_AGE_WHILE_REFUSED_S:
+        """Handle a throttled or denied poll. The node keeps its last known state, unless that will be out of date by
+        the next poll: then its state becomes THROTTLED or DENIED. Nothing else changes."""
+        next_poll_at = poll.answered + poll.pause_s
+        if node.poll is None or next_poll_at - node.poll.answered > MAX_AGE_WHILE_REFUSED_S:
             node.refusal = poll.kind
             state = NodeState(poll.kind)
             since = node.view.since if node.view.state is state else poll.sent
             node.view = replace(node.view, state=state, since=since, detail=poll.detail, latency_s=None)
 
     def _apply_observation(self, node: NodeRecord, poll: Poll) -> None:
+        """Handle a response or a failure. The order of the steps is the order of the facts: the polled node, the term,
+        the leader, and then what follows for all nodes."""
         tracker = self._tracker
         if node.refusal is not None:  # changes are reported against what was last known
             node.refusal = None
             node.view = replace(node.view, state=tracker.state(node), since=poll.sent)
-        self._has_terms = self._has_terms or poll.term is not None
-        if poll.term is None and poll.kind is PollKind.ANSWER and not (poll.proxy or poll.lacks_status):
-            poll = replace(poll, term=node.known_term)
-        uncertainty_s = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
+        if poll.term is not None:
+            self._has_terms = True
+        elif poll.kind is PollKind.ANSWER and not (poll.proxy or poll.lacks_status):
+            poll = replace(poll, term=node.known_term)  # a member that reports no term stays in its last one, or in 0
+        uncertainty_s = 0.0 if node.poll is None else max(0.0, poll.sent - node.poll.sent)
         old_term = tracker.term
         old_leader = tracker.leader
         old_leader_term = tracker.leader_term
         last_led_at = tracker.last_led_at
+
         terms_were_reset = tracker.record_poll(poll)
         if terms_were_reset:
-            self._reported_elections.clear()
-            self._reported_split_claims.clear()
-            if not self._has_terms:
-                for record in tracker.nodes.values():
-                    record.void_term = None
+            self._forget_old_terms()
         self._apply_poll_to_node(node, poll, uncertainty_s)
         if tracker.term is not None and old_term is not None and tracker.term > old_term:
             self._emit_fact(FactKind.TERM_ADVANCED, poll, uncertainty_s, node.url, tracker.term, f"after {old_term}")
+
         has_leader_changed = tracker.update_leader(node, poll)
         self._settle_presumed_loss(poll, uncertainty_s)
         if has_leader_changed:
             if old_leader is not None:
-                unseen_s = 0.0 if last_led_at is None else max(0.0, poll.sent - last_led_at)
-                self._emit_leader_lost(PresumedLoss(old_leader, old_leader_term), poll, unseen_s)
+                since_seen_leading_s = 0.0 if last_led_at is None else max(0.0, poll.sent - last_led_at)
+                self._emit_leader_lost(PresumedLoss(old_leader, old_leader_term), poll, since_seen_leading_s)
             if tracker.leader is not None:
                 self._emit_fact(FactKind.LEADER_SERVING, poll, uncertainty_s, tracker.leader, tracker.leader_term)
+
         self._update_states(node, poll, uncertainty_s)
         self._emit_if_elected(node, poll, uncertainty_s)
         self._emit_conflicting_claims(node, poll, uncertainty_s)
         self._update_agreed_leader(poll, uncertainty_s)
         self._emit_unconfigured_leader(poll)
 
+    def _forget_old_terms(self) -> None:
+        """Allow facts about the same terms again, because a restored or recreated cluster counts them anew."""
+        self._reported_elections.clear()
+        self._reported_split_claims.clear()
+        if not self._has_terms:  # all responses count as one term, so that term must stay valid
+            for node in self._tracker.nodes.values():
+                node.void_term = None
+
     def _emit_fact(
         self, kind: FactKind, poll: Poll, uncertainty_s: float, node: str | None, term: int | None, detail: str = ""
     ) -> None:
-        term = None if term == NO_TERM or not self._has_terms else term  # a client agent reports none
+        if term == NO_TERM or not self._has_terms:  # a proxy, such as Consul's client agent, reports no term
+            term = None
         self._facts.append(Fact(kind, poll.sent, node, term, detail, uncertainty_s, poll.answered))
 
     def _emit_leader_lost(self, loss: PresumedLoss, poll: Poll, uncertainty_s: float) -> None:
@@ -195,30 +217,38 @@ class ViewMachine:
             self._facts[-1] = replace(self._facts[-1], is_presumed=True)
 
     def _settle_presumed_loss(self, poll: Poll, uncertainty_s: float) -> None:
-        """Drop the loss if the leader is back in its term. If it is confirmed, emit the facts that have waited."""
+        """End a presumed loss once some node leads, or the polls confirm it. If the same leader is back in the same
+        term, nothing had happened. Otherwise emit LOSS_CONFIRMED, and the facts that have waited for that."""
         tracker = self._tracker
         loss = self._presumed_loss
-        if loss is None or (tracker.leader is None and not loss.is_confirmed_by(tracker.nodes)):
+        if loss is None:
+            return
+        if tracker.leader is None and not loss.is_confirmed_by(tracker.nodes):
             return
         self._presumed_loss = None
-        if (tracker.leader, tracker.leader_term) == (loss.leader, loss.term):
+        if tracker.leader == loss.leader and tracker.leader_term == loss.term:
             return
         why = self._leader_loss_reason(loss.leader)
         self._emit_fact(FactKind.LOSS_CONFIRMED, poll, uncertainty_s, loss.leader, loss.term, why)
         for node in tracker.nodes.values():
-            if node.view.state is tracker.state(node) is NodeState.FOLLOWER_OF_DEAD:
+            # A node that only enters this state with this poll is reported by `_update_states`.
+            followed_dead_leader = node.view.state is NodeState.FOLLOWER_OF_DEAD
+            if tracker.state(node) is NodeState.FOLLOWER_OF_DEAD and followed_dead_leader:
                 self._emit_follows_dead_leader(node, poll, 0.0)
 
     def _emit_follows_dead_leader(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        if self._presumed_loss is None or node.named_leader != self._presumed_loss.leader:
-            names = f"still names {self._display_name(node.named_leader)}"
-            self._emit_fact(FactKind.FOLLOWS_DEAD_LEADER, poll, uncertainty_s, node.url, node.term, names)
+        if self._presumed_loss is not None and node.named_leader == self._presumed_loss.leader:
+            return  # its leader may only be slow; `_settle_presumed_loss` emits the fact if not
+        detail = f"still names {self._display_name(node.named_leader)}"
+        self._emit_fact(FactKind.FOLLOWS_DEAD_LEADER, poll, uncertainty_s, node.url, node.term, detail)
 
     def _display_name(self, node: str | None) -> str:
         return "nobody" if node is None else self._short_names.get(node, node)
 
     def _apply_poll_to_node(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        before = node.view.state
+        """Copy the poll's values into the node's view, and emit a fact if the node has failed or is back. The view's
+        state is left to `_update_states`, because it depends on who leads."""
+        old_state = node.view.state
         if poll.kind is PollKind.ANSWER:
             node.view = replace(
                 node.view,
@@ -232,21 +262,25 @@ class ViewMachine:
                 reaches_members=poll.reaches_members,
                 has_only_role=poll.has_only_role,
             )
-            if before in FAILED_STATES:
+            if old_state in FAILED_STATES:
                 self._emit_fact(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
             return
         node.view = replace(node.view, ready=False, detail=poll.detail, other_cluster=poll.other_cluster)
-        fact = _FAILURE_FACTS.get(self._tracker.state(node))
-        if fact is not None and fact is not _FAILURE_FACTS.get(before):
-            self._emit_fact(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
+        failure = _FAILURE_FACTS.get(self._tracker.state(node))
+        if failure is not None and failure is not _FAILURE_FACTS.get(old_state):
+            self._emit_fact(failure, poll, uncertainty_s, node.url, node.view.term, poll.detail)
 
     def _leader_loss_reason(self, leader: str) -> str:
+        """Say why the old leader no longer counts as the leader, judging by its latest poll."""
         tracker = self._tracker
-        if (node := tracker.nodes.get(leader)) is None:
+        node = tracker.nodes.get(leader)
+        if node is None:  # it has no endpoint, and was known only from its followers
             return "no endpoint follows it"
         poll = node.poll
-        if poll is None or poll.kind is not PollKind.ANSWER:
-            return poll.detail if poll is not None else ""
+        if poll is None:
+            return ""
+        if poll.kind is not PollKind.ANSWER:
+            return poll.detail
         if poll.has_only_role:
             return _RIVAL_CLAIM if node.claims_leadership else "stepped down"
         if tracker.claims_to_lead(node):
@@ -262,6 +296,7 @@ class ViewMachine:
         return f"follows {self._display_name(node.named_leader)}"
 
     def _update_states(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+        """Store the state of every node, since one node's poll can change what the others' responses mean."""
         tracker = self._tracker
         if tracker.leads_or_is_elected(polled_node):
             polled_node.not_leading_since = None
@@ -271,65 +306,76 @@ class ViewMachine:
             state = tracker.state(node)
             if state is node.view.state:
                 continue
-            before = node.view.state
+            old_state = node.view.state
             node.view = replace(node.view, state=state, since=poll.sent)
             node_uncertainty_s = uncertainty_s if node is polled_node else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
                 self._emit_follows_dead_leader(node, poll, node_uncertainty_s)
-            elif state is NodeState.FORMER_LEADER and before is not NodeState.LEADER:
+            elif state is NodeState.FORMER_LEADER and old_state is not NodeState.LEADER:
                 # a node that led until now was already reported as lost
                 self._emit_fact(FactKind.FORMER_LEADER, poll, node_uncertainty_s, node.url, node.term, "names itself")
 
     def _emit_if_elected(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
+        """Emit ELECTED if the polled node names a winner of the highest term that does not serve yet."""
         tracker = self._tracker
         term = node.term
-        named = tracker.nodes.get(node.named_leader or "")
-        if named is None or not node.responding or term != tracker.term:
+        winner = tracker.nodes.get(node.named_leader or "")
+        if winner is None or not node.responding or term != tracker.term:
             return
-        if (named.url, term) in self._reported_elections:
+        if (winner.url, term) in self._reported_elections:
             return
-        if named.led_term == term or (tracker.leader is not None and tracker.leader_term >= term):
+        term_has_had_leader = winner.led_term == term or (tracker.leader is not None and tracker.leader_term >= term)
+        if term_has_had_leader:
             return
-        if named is node:
+
+        if winner is node:
             if node.claims_leadership or node.view.state is not NodeState.ELECTED:
                 return
             how = "names itself"
         else:
-            # The old leader's name with a new term is a remnant. A node that was not polled before may have led for
-            # long.
-            polled = named.poll is not None and named.view.state not in FAILED_STATES
-            if named.url == tracker.last_leader or not polled or not node.ready:
+            if winner.url == tracker.last_leader:
+                return  # the old leader's name may be left over in the new term
+            if winner.poll is None or winner.view.state in FAILED_STATES:
+                return  # a node that we have not heard from may have led for long
+            if not node.ready:
                 return
             how = f"named by {self._display_name(node.url)}"
-        self._reported_elections.add((named.url, term))
-        self._emit_fact(FactKind.ELECTED, poll, uncertainty_s, named.url, term, how)
+        self._reported_elections.add((winner.url, term))
+        self._emit_fact(FactKind.ELECTED, poll, uncertainty_s, winner.url, term, how)
 
     def _emit_conflicting_claims(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        """Emit a fact for each node that falsely claims to lead, in the leader's term or in an older term."""
+        """Report each node that falsely claims to lead: SPLIT_CLAIM in the leader's term, else STALE_LEADER."""
         tracker = self._tracker
         for node in tracker.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:
                 self._reported_stale_leaders.discard(node.url)
                 continue
             node_uncertainty_s = uncertainty_s if node is polled_node else 0.0
-            if tracker.leader is not None and node.term == tracker.leader_term and self._has_terms:
+            is_in_leaders_term = self._has_terms and tracker.leader is not None and node.term == tracker.leader_term
+            if is_in_leaders_term:
                 if (node.url, node.term) not in self._reported_split_claims:
                     self._reported_split_claims.add((node.url, node.term))
-                    other = f"{self._display_name(tracker.leader)} leads this term"
-                    self._emit_fact(FactKind.SPLIT_CLAIM, poll, node_uncertainty_s, node.url, node.term, other)
+                    detail = f"{self._display_name(tracker.leader)} leads this term"
+                    self._emit_fact(FactKind.SPLIT_CLAIM, poll, node_uncertainty_s, node.url, node.term, detail)
                 self._reported_stale_leaders.add(node.url)
             elif node.url not in self._reported_stale_leaders:
-                superseded = node.term < tracker.proven_term
-                # The poll was sent before the higher term was known, so the response does not contradict that term.
-                if superseded and node.poll.sent <= tracker.proven_since:
-                    continue
-                self._reported_stale_leaders.add(node.url)
-                why = f"term {tracker.proven_term} has begun" if superseded else "others name another leader"
-                if not superseded and node.poll.has_only_role:
-                    why = _RIVAL_CLAIM
-                elif not superseded and tracker.lacks_majority(node):
-                    why = "no majority follows it"
-                self._emit_fact(FactKind.STALE_LEADER, poll, node_uncertainty_s, node.url, node.term, why)
+                why = self._why_claim_is_stale(node, node.poll)
+                if why is not None:
+                    self._reported_stale_leaders.add(node.url)
+                    self._emit_fact(FactKind.STALE_LEADER, poll, node_uncertainty_s, node.url, node.term, why)
+
+    def _why_claim_is_stale(self, node: NodeRecord, claim: Poll) -> str | None:
+        """Say what contradicts a stale leader's claim; None if the claim may have been true when it was made."""
+        tracker = self._tracker
+        if node.term < tracker.proven_term:
+            if claim.sent <= tracker.proven_since:
+                return None  # the poll was sent before the higher term was known
+            return f"term {tracker.proven_term} has begun"
+        if claim.has_only_role:
+            return _RIVAL_CLAIM
+        if tracker.lacks_majority(node):
+            return "no majority follows it"
+        return "others name another leader"
 
     def _emit_unconfigured_leader(self, poll: Poll) -> None:
         """Emit a fact for a leader at an unconfigured address, after a wait: a newly elected node can look the same."""
@@ -348,22 +394,34 @@ class ViewMachine:
             self._emit_fact(FactKind.LEADER_ELSEWHERE, poll, uncertainty_s=0.0, node=None, term=term, detail=named)
 
     def _update_agreed_leader(self, poll: Poll, uncertainty_s: float) -> None:
+        """Update `agreed_leader`, and emit ALL_AGREE when the nodes begin to agree on the leader that serves."""
         tracker = self._tracker
-        responding = [node for node in tracker.nodes.values() if node.responding and not node.proxy]
-        named = {(node.named_leader if node.ready else None, node.term) for node in responding}
-        leader, term = next(iter(named)) if len(named) == 1 else (None, NO_TERM)
-        all_polled = all(node.poll is not None for node in tracker.nodes.values()) or self._is_agreement_reported
-        if term != tracker.term or not all_polled:
-            leader = None
+        leader = self._leader_named_by_all()
         if leader != self.agreed_leader:
             self.agreed_leader = leader
             self.agreed_since = None if leader is None else poll.sent
-        agreed = leader is not None and leader == tracker.leader and term == tracker.leader_term
-        if agreed and not self._is_agreement_reported:
+
+        agreed_leader_serves = leader is not None and leader == tracker.leader and tracker.term == tracker.leader_term
+        if agreed_leader_serves and not self._is_agreement_reported:
             # An earlier poll can be the last to get a response, but nodes can't agree on a leader before it leads.
             at = min(max(poll.sent, tracker.leader_since), poll.answered)
             how = "assumed, as no other claims to lead" if poll.has_only_role else ""
             self._facts.append(
                 Fact(FactKind.ALL_AGREE, at, leader, self.leader_term, how, uncertainty_s, poll.answered)
             )
-        self._is_agreement_reported = agreed
+        self._is_agreement_reported = agreed_leader_serves
+
+    def _leader_named_by_all(self) -> str | None:
+        """Return the leader that all responding members name, all of them ready and in the highest term; or None."""
+        tracker = self._tracker
+        opinions: set[tuple[str | None, int]] = set()
+        for node in tracker.nodes.values():
+            if node.poll is None and not self._is_agreement_reported:
+                return None  # a new agreement waits for each node's first poll, but an added node does not end one
+            if node.responding and not node.proxy:
+                named_leader = node.named_leader if node.ready else None
+                opinions.add((named_leader, node.term))
+        if len(opinions) != 1:
+            return None
+        leader, term = opinions.pop()
+        return leader if term == tracker.term else None

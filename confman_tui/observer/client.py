@@ -1,4 +1,11 @@
-"""The program's client of the observer, the process that polls the nodes and probes writes (`process`)."""
+"""The main process's side of the observer, the process that polls the nodes and probes writes (`observer.service`).
+
+`Observer` turns method calls into messages to that process, and its messages into callbacks. It also remembers what it
+has asked for, so that it can start a new process and ask again if the first one ends unexpectedly.
+
+The *probe* sends a small write whenever the load leaves a gap, so that write downtime can be timed. *Registers* are a
+few keys that the observer writes and reads to check consistency.
+"""
 
 from __future__ import annotations
 
@@ -70,7 +77,7 @@ class Observer:
     polling_fast = False
     _run_probe_s = 0.0
     """Seconds between probe writes during this run, if it reports no writes itself; 0 for no probe."""
-    _began = False
+    _has_started = False
     """Whether `start` has succeeded. From then on, the process is restarted if it ends."""
     _closed = False
     _probing = False
@@ -78,9 +85,12 @@ class Observer:
     _logging_since = 0.0
     _fast_polling_since = 0.0
     _fast_total_s = 0.0
+    """The length of all periods of fast polling that have ended."""
     _spawned_at = 0.0
     _crash_error = ""
+    """Why the process ends, if it could still say so."""
     _registers_run_id = ""
+    """Empty while the registers are not running."""
     _are_registers_paused = False
     _process: ChildProcess | None = None
     _pipe: MessagePipe | None = None
@@ -122,6 +132,7 @@ class Observer:
         self._on_scrape = on_scrape
         self._start_child = start_child
         self._run_ids: list[str] = []
+        """A random ID for each process so far, which is part of the keys that its probe writes."""
         self._recovering_nodes: set[str] = set()
         self._polling_started = asyncio.Event()
         self._probe_stopped = asyncio.Event()
@@ -140,7 +151,7 @@ class Observer:
         """Start polling, but not the probe. Raises ClusterError if the process does not start in time."""
         if self._process is None:
             self.start_process()
-        self._send_options()
+        self._connect_and_send_options()
         assert self._process_ended is not None
         waits = [start_task(event.wait()) for event in (self._polling_started, self._process_ended)]
         try:
@@ -149,23 +160,31 @@ class Observer:
             for wait in waits:
                 wait.cancel()
         if not self._polling_started.is_set():
-            why = self._crash_error or f"not within {START_TIMEOUT_S:g} s"
-            if self._process_ended.is_set() and not self._crash_error and self._process is not None:
+            if self._crash_error:
+                why = self._crash_error
+            elif self._process_ended.is_set() and self._process is not None:
                 why = self._process.exit_status_text()
+            else:
+                why = f"not within {START_TIMEOUT_S:g} s"
             await self.stop()
             raise ObserverStartError(f"the polling process did not begin: {why}")
-        self._began = True
+        self._has_started = True
 
-    def _send_options(self) -> None:
+    def _connect_and_send_options(self) -> None:
+        """Open the pipe to a new process and send the first message, on which it starts polling."""
         process = self._process
         assert process is not None
         # each process has its own keys: if two probes wrote the same key, one write would seem altered
         run_id = secrets.token_hex(3)
         self._run_ids.append(run_id)
-        write_times = self._write_times.descriptor
-        offset = self._clock() - time.monotonic()
-        options = replace(self._options, run_id=run_id, clock_offset=offset, write_times=write_times)
-        ended = self._process_ended = asyncio.Event()
+        options = replace(
+            self._options,
+            run_id=run_id,
+            clock_offset=self._clock() - time.monotonic(),
+            write_times=self._write_times.descriptor,
+        )
+        ended = asyncio.Event()
+        self._process_ended = ended
         self._pipe = process.message_pipe(
             asyncio.get_running_loop(), ToProgram, self._on_message, lambda: self._on_process_ended(process, ended)
         )
@@ -173,24 +192,30 @@ class Observer:
 
     def _on_process_ended(self, process: ChildProcess, ended: asyncio.Event) -> None:
         ended.set()
+        # No confirmation will come any more, so nobody must wait for one.
         self._probe_stopped.set()
         self._registers_stopped.set()
-        if process is self._process and self._began and not self._closed:
+        if process is self._process and self._has_started and not self._closed:
             why = self._crash_error or process.exit_status_text()
             self._on_trouble(f"the polling process ended ({why}) and is being restarted")
             self._restart_task = start_task(self._restart(), name="observer restarts")
 
     async def _restart(self) -> None:
+        """Try until a new process has started, and give it the work of the old one."""
         self._release_process()
         self._crash_error = ""
         while True:
-            await asyncio.sleep(max(0.0, self._spawned_at + MIN_RESTART_INTERVAL_S - self._clock()))
+            earliest_start = self._spawned_at + MIN_RESTART_INTERVAL_S
+            await asyncio.sleep(max(0.0, earliest_start - self._clock()))
             try:
                 self.start_process()
                 break
             except ClusterError as error:
                 self._on_trouble(str(error))
-        self._send_options()
+        self._connect_and_send_options()
+        self._repeat_requests()
+
+    def _repeat_requests(self) -> None:
         self._send(SetWriteLogging(self._logging_writes, self._run_probe_s))
         if self._probing:
             self._send(StartProbe())
@@ -207,7 +232,7 @@ class Observer:
         await cancel_and_wait([self._restart_task])
         if self._process is not None and self._pipe is not None and self._process_ended is not None:
             self._pipe.stop_sending()
-            self._process.close_input()
+            self._process.close_input()  # which tells the process to exit
             await sleep_or_until_set(EXIT_TIMEOUT_S, self._process_ended)
         self._release_process()
 
@@ -231,7 +256,9 @@ class Observer:
         self._send(PollFaster(reason))
 
     def fast_polling_seconds(self) -> float:
-        return self._fast_total_s + (self._clock() - self._fast_polling_since if self.polling_fast else 0.0)
+        """Return how long polling has been fast in total, up to now."""
+        ongoing_s = self._clock() - self._fast_polling_since if self.polling_fast else 0.0
+        return self._fast_total_s + ongoing_s
 
     def _on_mode_changed(self, fast: bool, at: float, reason: str) -> None:
         if fast and not self.polling_fast:
@@ -270,8 +297,8 @@ class Observer:
 
     def is_retired_probe_key(self, key: str) -> bool:
         """Return whether the key is one of this session's probe keys, other than the one still in use between runs."""
-        present = self._run_ids[-1] if self._run_ids else ""
-        return any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids) and key != idle_key(present)
+        is_probe_key = any(key.startswith(key_prefix(run_id)) for run_id in self._run_ids)
+        return is_probe_key and key != idle_key(self._run_ids[-1])
 
     # -- registers
 
@@ -321,7 +348,7 @@ class Observer:
                 self._on_poll(poll)
             case MembersRead(membership):
                 self.polls += 1
-                if membership is not None:
+                if membership is not None:  # it has changed; a restarted process must get the new one
                     self._options = replace(self._options, nodes=membership.endpoints, membership=membership)
                     self._on_members(message)
             case NodeScraped(scrape):
@@ -333,11 +360,9 @@ class Observer:
                 self.probe_writes += 1
                 self._writes.started(at)
             case OperationEnded(write) if write.kind in WRITES:
-                # the key of a late report from an earlier run may have been removed since, and would seem lost
-                is_of_earlier_run = write.start < self._logging_since
-                self._writes.ended(structs.replace(write, kind=Kind.PROBE) if is_of_earlier_run else write)
-            case OperationEnded(operation):
-                self._on_register(operation)
+                self._on_probe_write_ended(write)
+            case OperationEnded(register_operation):
+                self._on_register(register_operation)
             case PollingStarted():
                 self._polling_started.set()
             case ProbeStopped():
@@ -346,3 +371,10 @@ class Observer:
                 self._registers_stopped.set()
             case ObserverCrashed(error):
                 self._crash_error = error
+
+    def _on_probe_write_ended(self, write: Operation) -> None:
+        is_of_earlier_run = write.start < self._logging_since
+        if is_of_earlier_run:
+            # Its key may have been removed since, and would seem lost. Writes of the kind PROBE are not read back.
+            write = structs.replace(write, kind=Kind.PROBE)
+        self._writes.ended(write)

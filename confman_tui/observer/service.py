@@ -1,13 +1,25 @@
 """The observer: polls the nodes, reads their metrics, and sends probe writes to detect downtime.
 
-Each poll goes through `ObserverService._on_poll` to the program. Both sides feed the polls to a `ViewMachine` of their
-own: this one only to decide how fast to poll and where to probe.
+It runs in a process of its own, so that its work does not hold up the load's requests. "The program" is the main
+process, which controls it through `observer.client` with the messages of `observer.messages`.
+
+`ObserverService` only connects its parts:
+
+- the `Poller`, whose polls drive nearly everything else (`ObserverService._on_poll`);
+- checkers that send further requests, and attach their latest results to the next poll;
+- the `Scraper` of the nodes' metrics;
+- the probe, which sends a small write whenever the load leaves a gap, so that write downtime can be timed;
+- the registers, a few keys that are written and read to check consistency.
+
+Polling is normally slow, and becomes fast after any sign of trouble (`cluster.polling_mode`). Both processes feed the
+polls to a `ViewMachine` of their own: this one only to decide how fast to poll and where to send its requests.
 """
 
 from __future__ import annotations
 
 import asyncio
 import os
+import ssl
 import sys
 import time
 from collections.abc import Callable, Sequence
@@ -20,7 +32,7 @@ from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.clients.tls import context_for
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.polling_mode import PollingMode
-from confman_tui.cluster.states import ClusterView, FactKind, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, Fact, FactKind, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.inside import STDIN
 from confman_tui.core.child_process.pipes import MessagePipe
@@ -61,6 +73,7 @@ from confman_tui.observer.reports import QUIET_REPORT_WITHIN_S, REPORT_WITHIN_S,
 from confman_tui.observer.role_only import RoleOnlyPolls
 from confman_tui.observer.scraper import Scraper
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import System
 from confman_tui.systems.signs import Signs, local_read_sign, signs_of
 from confman_tui.workloads.probe import HANGING_WRITE_GAP_S, WriteProbe
 
@@ -75,6 +88,7 @@ class ObserverService:
         clock: Clock,
         set_batch_scheduling: Callable[[bool], None],
     ) -> None:
+        """``send`` takes messages for the program. ``set_batch_scheduling(True)`` makes this process yield the CPU."""
         self._clock = clock
         self._set_batch_scheduling = set_batch_scheduling
         self._outbox = Outbox(send)
@@ -82,6 +96,7 @@ class ObserverService:
         self._view_machine = ViewMachine(options.membership or options.nodes)
         self._run_in_progress = False
         self._run_probe_s = 0.0
+        """Seconds between probe writes during a run that reports no writes itself; 0 for other runs."""
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
         self._recovering_nodes: set[str] = set()
@@ -91,21 +106,53 @@ class ObserverService:
         )
         tls = context_for(options.nodes, options.tls)
         system = SYSTEMS[options.access.system]
-        timeout_s = options.probe_timeout_s
         self._client = ClusterClient(
             options.api_key,
             concurrency=64,
             nodes=options.nodes,
-            timeout_s=2 * timeout_s,
+            timeout_s=2 * options.probe_timeout_s,
             tls=tls,
             light=True,
             when_throttled=WhenThrottled.SKIP,
             access=options.access,
         )
+
+        # Polls and metrics
+        self._poller = self._make_poller(options, system, tls)
+        self._balancers = BalancerDetector(self._view_machine.membership)
+        self._poller.balancers = self._balancers.balancer_endpoints
+        self._scraper = self._make_scraper(options, system, tls) if options.metrics else None
+
+        # The further requests about the members
+        poll_timeout_s = self._intervals.poll_timeout_s
+        self._members = MemberTracker(
+            self._view_machine.membership, self._client, self._on_members_read, self._clock, discover=options.discover
+        )
+        self._voter_lists = VoterListReader(self._client)
+        health_checks = signs_of(system)
+        self._has_own_health_checks = health_checks is not None
+        """Whether the system offers requests that show a member's health. If not, an ordinary read is the check."""
+        self._member_checker = MemberChecker(
+            health_checks or Signs(local_read_sign(system)),
+            partial(transport_for, options.access.protocol, tls),
+            self._clock,
+            poll_timeout_s,
+            self._client,
+        )
+        self._connection_checker = ConnectionChecker(self._poller, options.access.protocol, tls, poll_timeout_s)
+        self._follower_checker = FollowerChecker(self._client, self._view_machine.names, poll_timeout_s)
+
+        # Our own writes
+        aliases = self._view_machine.names.aliases
+        self._client.set_aliases(aliases)
+        self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, aliases)
+        self._probe = self._make_probe(options, system)
+
+    def _make_poller(self, options: ObserverOptions, system: System, tls: ssl.SSLContext) -> Poller:
         role_only = RoleOnlyPolls()
-        self._poller = Poller(
+        return Poller(
             options.nodes,
-            lambda poll: self._on_poll(role_only.complete(poll)),
+            on_poll=lambda poll: self._on_poll(role_only.complete(poll)),
             poll_s=self._intervals.poll_interval_s(fast=True),
             deadline_s=self._intervals.poll_timeout_s,
             on_late=self._on_late_poll,
@@ -115,50 +162,29 @@ class ObserverService:
             logins=self._client.logins,
             protocol=options.access.protocol,
         )
-        self._balancers = BalancerDetector(self._view_machine.membership)
-        self._poller.balancers = self._balancers.balancer_endpoints
-        self._scraper = (
-            Scraper(
-                options.nodes,
-                # in a batch, the scrape at a run's end could come after the run's result
-                lambda scrape: self._outbox.put(NodeScraped(scrape), at_once=True),
-                clock=self._clock,
-                tls=tls,
-                metrics=system.metrics,
-                auth_headers=system.headers(options.api_key),
-            )
-            if options.metrics
-            else None
+
+    def _make_scraper(self, options: ObserverOptions, system: System, tls: ssl.SSLContext) -> Scraper:
+        scraper = Scraper(
+            options.nodes,
+            # in a batch, the scrape at a run's end could come after the run's result
+            lambda scrape: self._outbox.put(NodeScraped(scrape), at_once=True),
+            clock=self._clock,
+            tls=tls,
+            metrics=system.metrics,
+            auth_headers=system.headers(options.api_key),
         )
-        if self._scraper is not None:
-            self._scraper.balancers = self._balancers.balancer_endpoints
-        self._members = MemberTracker(
-            self._view_machine.membership, self._client, self._on_members_read, self._clock, discover=options.discover
-        )
-        self._voter_lists = VoterListReader(self._client)
-        signs = signs_of(system)
-        self._has_own_health_checks = signs is not None
-        self._checker = MemberChecker(
-            signs or Signs(local_read_sign(system)),
-            partial(transport_for, options.access.protocol, tls),
-            self._clock,
-            self._intervals.poll_timeout_s,
-            self._client,
-        )
-        self._connection_checker = ConnectionChecker(
-            self._poller, options.access.protocol, tls, self._intervals.poll_timeout_s
-        )
-        self._follower_checker = FollowerChecker(self._client, self._view_machine.names, self._intervals.poll_timeout_s)
-        aliases = self._view_machine.names.aliases
-        self._client.set_aliases(aliases)
-        self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, aliases)
-        self._probe = WriteProbe(
+        scraper.balancers = self._balancers.balancer_endpoints
+        return scraper
+
+    def _make_probe(self, options: ObserverOptions, system: System) -> WriteProbe:
+        targets = self._write_target_nodes if system.facts.followers_may_refuse_writes else self._serving_endpoints
+        return WriteProbe(
             self._client,
             self._probe_write_reporter,
             self._last_write_time,
-            self._write_target_nodes if system.facts.followers_may_refuse_writes else self._serving_endpoints,
+            targets,
             probe_s=self._intervals.probe_interval_s(fast=True, running=False),
-            timeout_s=timeout_s,
+            timeout_s=options.probe_timeout_s,
             hanging_gap_s=HANGING_WRITE_GAP_S if system.facts.connection_limit else 0.0,
             recording=False,
             clock=self._clock,
@@ -167,7 +193,7 @@ class ObserverService:
         )
 
     async def serve(self, inbox: asyncio.Queue[ToObserver | None]) -> None:
-        """Poll, and handle the program's messages up to a None."""
+        """Poll, and handle each of the program's messages in a task of its own, until the inbox yields None."""
         self._outbox.put(PollingStarted(), at_once=True)
         self._report_polling_mode()
         self._poller.start()
@@ -215,7 +241,7 @@ class ObserverService:
         await self._members.stop()
         await self._poller.stop()
         await self._voter_lists.stop()
-        await self._checker.stop()
+        await self._member_checker.stop()
         await self._follower_checker.stop()
         await self._connection_checker.stop()
         if self._scraper is not None:
@@ -225,34 +251,45 @@ class ObserverService:
         await self._client.aclose()
 
     def _write_target_nodes(self) -> Sequence[str]:
-        view = self._view_machine.view(self._clock())
-        return (view.write_endpoint,) if view.write_endpoint else self._serving_endpoints()
+        """Return the endpoint that leads to the leader or, if there is none, all that serve clients."""
+        write_endpoint = self._view_machine.view(self._clock()).write_endpoint
+        if write_endpoint:
+            return (write_endpoint,)
+        return self._serving_endpoints()
 
     def _serving_endpoints(self) -> Sequence[str]:
         """Return the endpoints that serve clients, preferring those that respond to polls."""
         membership = self._view_machine.membership
         responding = self._view_machine.view(self._clock()).responding
         serving = membership.serving or membership.removed or membership.endpoints
-        return [url for url in serving if url in responding] or serving
+        serving_and_responding = [url for url in serving if url in responding]
+        return serving_and_responding or serving
 
     def _on_members_read(self, read: MembersRead) -> None:
-        self._outbox.put(read, at_once=read.membership is not None)
-        if read.membership is not None:
-            self._view_machine.membership = read.membership
-            self._client.nodes = read.membership.endpoints
-            self._poller.add(read.membership.endpoints)
-            if self._scraper is not None:
-                self._scraper.add(read.membership.endpoints)
+        changed_membership = read.membership
+        self._outbox.put(read, at_once=changed_membership is not None)
+        if changed_membership is None:
+            return
+        self._view_machine.membership = changed_membership
+        self._client.nodes = changed_membership.endpoints
+        self._poller.add(changed_membership.endpoints)
+        if self._scraper is not None:
+            self._scraper.add(changed_membership.endpoints)
 
     def _read_member_list_if_due(self, poll: Poll, view: ClusterView) -> None:
-        if self._members.read_if_due(poll, view, self._poller.poll_s) and not self._polling_mode.fast:
+        has_sent_request = self._members.read_if_due(poll, view, self._poller.poll_s)
+        if has_sent_request and not self._polling_mode.fast:
             # The request replaces one poll, of a follower if there is one, so that a healthy cluster gets no more.
-            followers = [url for url in view.ready if url != view.leader] or [poll.node]
-            self._poller.skip_next_poll(followers[int(view.at) % len(followers)])
+            followers = [url for url in view.ready if url != view.leader]
+            candidates = followers or [poll.node]
+            turn = int(view.at) % len(candidates)  # varies with the time, so that it is not always the same node
+            self._poller.skip_next_poll(candidates[turn])
 
     # -- slow and fast polling
 
     def _last_write_time(self) -> float | None:
+        """Return the start of the latest write that makes a probe write unnecessary. While polling is fast, the load's
+        writes count only if they succeed, unless the user has fixed the probe's interval."""
         if self._polling_mode.fast and self._intervals.probe_s is None:
             return self._probe_write_reporter.last_effective_start()
         return self._probe_write_reporter.last_started()
@@ -275,11 +312,14 @@ class ObserverService:
         self._outbox.put(ModeChanged(self._polling_mode.fast, self._clock(), self._polling_mode.reason), at_once=True)
 
     def _update_intervals(self) -> None:
+        """Set how often to poll, probe and report, after the polling mode has changed or a run has begun or ended."""
         fast = self._polling_mode.fast
         probe_s = self._intervals.probe_interval_s(fast, self._run_in_progress)
-        if self._intervals.probe_s is None:
-            probe_s = probe_s or self._run_probe_s
-        # acknowledgements of probe writes are checked soon after they come
+        is_probe_automatic = self._intervals.probe_s is None
+        if is_probe_automatic and not probe_s:
+            probe_s = self._run_probe_s
+        # A quiet run is disturbed as little as possible. A run with a probe is not quiet, because the acknowledgements
+        # of probe writes are checked soon after they come.
         is_quiet_run = self._run_in_progress and not fast and not probe_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
         self._set_batch_scheduling(is_quiet_run)
@@ -287,47 +327,67 @@ class ObserverService:
         self._poller.set_interval(self._intervals.poll_interval_s(fast))
         self._probe.set_interval(probe_s)
 
-    def _with_member_evidence(self, poll: Poll) -> Poll:
-        membership = self._view_machine.membership
-        poll = self._checker.attach(self._members.filter_poll(self._balancers.filter_poll(poll, membership)))
-        poll = self._follower_checker.attach(self._connection_checker.attach(poll))
-        return self._voter_lists.attach(poll, membership) if self._has_own_health_checks else poll
-
     def _update_polling_mode(self, poll: Poll, view: ClusterView, *, changed: bool) -> None:
-        last_start = self._probe_write_reporter.last_started() or 0.0
-        last_acked_start = self._probe_write_reporter.last_acknowledged_start()
-        switched = self._polling_mode.record_poll(poll, changed)
-        # Without health checks of its own, a cluster opens after each node's first read, which a later poll reports.
-        awaits_first_read = not self._has_own_health_checks and self._checker.expects_first_result(view.at)
-        if not (switched or self._recovering_nodes or awaits_first_read):
-            switched = self._polling_mode.tick(view.at, view, last_start, last_acked_start)
-        if switched:
+        """Start fast polling if the poll shows trouble, or end it if the trouble is over."""
+        last_write_start = self._probe_write_reporter.last_started() or 0.0
+        last_acked_write_start = self._probe_write_reporter.last_acknowledged_start()
+        has_switched = self._polling_mode.record_poll(poll, changed)
+        # Without health checks of the system's own, the session waits for each node's first read before it starts. Only
+        # a later poll reports that read, so polling stays fast.
+        awaits_first_read = not self._has_own_health_checks and self._member_checker.expects_first_result(view.at)
+        may_slow_down = not (has_switched or self._recovering_nodes or awaits_first_read)
+        if may_slow_down:
+            has_switched = self._polling_mode.tick(view.at, view, last_write_start, last_acked_write_start)
+        if has_switched:
             self._on_polling_mode_changed()
+
+    # -- each poll
 
     def _on_poll(self, poll: Poll) -> None:
         """Update the view, start the probe writes, checks and scrapes that it calls for, and pass the poll on."""
         if poll.kind is PollKind.NOT_SENT:
             self._outbox.put(NodePolled(poll))
             return
-        poll = poll if poll.kind.is_refusal else self._with_member_evidence(poll)
+        if not poll.kind.is_refusal:
+            poll = self._with_member_evidence(poll)
         was_refusing = self._view_machine.is_refusing(poll.node)
         facts = self._view_machine.apply(poll)
         view = self._view_machine.view(self._clock())
         # the end of a refusal changes the node's state, but is no sign of trouble by itself
-        self._update_polling_mode(poll, view, changed=bool(facts) if was_refusing else self._view_machine.changed)
+        has_cluster_changed = bool(facts) if was_refusing else self._view_machine.changed
+        self._update_polling_mode(poll, view, changed=has_cluster_changed)
+
         for fact in facts:
-            if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
-                self._probe.write_now(view.write_endpoint)
-            elif fact.kind is FactKind.SPLIT_CLAIM and fact.node is not None:
-                self._probe.write_now(fact.node)  # only an acknowledged write proves a second leader
+            self._probe_if_new_leader(fact, view)
         self._read_member_list_if_due(poll, view)
-        self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
+        self._member_checker.start_if_due(poll, view, fast=self._polling_mode.fast)
         self._follower_checker.start_if_due(view)
-        if self._scraper is not None and poll.kind is PollKind.ANSWER:
-            self._scraper.on_poll(poll.node, self._poller.poll_s, self._polling_mode.fast)
-        elif self._scraper is not None and poll.kind is PollKind.TIMEOUT:
-            self._scraper.on_timeout(poll.node, self._polling_mode.fast)
-        self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._view_machine.changed)
+        if self._scraper is not None:
+            if poll.kind is PollKind.ANSWER:
+                self._scraper.on_poll(poll.node, self._poller.poll_s, self._polling_mode.fast)
+            elif poll.kind is PollKind.TIMEOUT:
+                self._scraper.on_timeout(poll.node, self._polling_mode.fast)
+
+        is_news = bool(facts) or self._view_machine.changed
+        self._outbox.put(NodePolled(poll), at_once=is_news)
+
+    def _with_member_evidence(self, poll: Poll) -> Poll:
+        """Correct a poll that reached a load balancer or another cluster, and attach the checkers' latest results."""
+        membership = self._view_machine.membership
+        poll = self._balancers.filter_poll(poll, membership)
+        poll = self._members.filter_poll(poll)
+        poll = self._member_checker.attach(poll)
+        poll = self._connection_checker.attach(poll)
+        poll = self._follower_checker.attach(poll)
+        if self._has_own_health_checks:
+            poll = self._voter_lists.attach(poll, membership)
+        return poll
+
+    def _probe_if_new_leader(self, fact: Fact, view: ClusterView) -> None:
+        if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
+            self._probe.write_now(view.write_endpoint)
+        elif fact.kind is FactKind.SPLIT_CLAIM and fact.node is not None:
+            self._probe.write_now(fact.node)  # only an acknowledged write proves a second leader
 
 
 def _set_batch_scheduling(enabled: bool) -> None:
@@ -342,17 +402,23 @@ async def serve(options: ObserverOptions, output_fd: int) -> None:
     """Poll and probe until the standard input ends; messages to the program are written to ``output_fd``."""
     inbox: asyncio.Queue[ToObserver | None] = asyncio.Queue()
     loop = asyncio.get_running_loop()
-    pipe = MessagePipe(loop, STDIN, output_fd, ToObserver, inbox.put_nowait, lambda: inbox.put_nowait(None))
-    service = ObserverService(
-        options, pipe.send, lambda: options.clock_offset + time.monotonic(), _set_batch_scheduling
-    )
+
+    def end_inbox() -> None:
+        inbox.put_nowait(None)
+
+    def program_clock() -> float:
+        return options.clock_offset + time.monotonic()
+
+    pipe = MessagePipe(loop, STDIN, output_fd, ToObserver, inbox.put_nowait, end_inbox)
+    service = ObserverService(options, pipe.send, program_clock, _set_batch_scheduling)
     await service.serve(inbox)
 
 
 def report_crash(error: Exception) -> ObserverCrashed:
     """Report a bug as such, and return the message that tells the program why the observer ends."""
-    if (limit := exit_reason_of_limit(error)) is not None:
-        return ObserverCrashed(limit.text)
+    local_limit = exit_reason_of_limit(error)
+    if local_limit is not None:
+        return ObserverCrashed(local_limit.text)
     if isinstance(error, ConfmanTuiError):
         return ObserverCrashed(str(error))
     report_unexpected(error)
