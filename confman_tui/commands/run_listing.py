@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -14,7 +14,7 @@ from confman_tui.ab.page import experiment_page
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.commands.run_history import open_history_run
 from confman_tui.commands.run_table import RunCells, run_table_lines
-from confman_tui.core.text.numbers import count, counted, milliseconds, rate, seconds
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, counted, milliseconds, rate, seconds
 from confman_tui.hunt.page import hunt_page
 from confman_tui.hunt.result import HuntResult
 from confman_tui.presentation.building.command_pages import led_by_verdict
@@ -52,8 +52,10 @@ from confman_tui.storage.runs.run_data import RunData, load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.wording.finding_text import finding_text
 
+P50_COLUMN = "p50 ms"
 METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
     "req/s": ("rps", rate),
+    P50_COLUMN: ("p50_us", milliseconds),
     "p99 ms": ("p99_us", milliseconds),
     "failed": ("failed", count),
     "elections": ("elections", count),
@@ -83,26 +85,48 @@ def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
     folded = collapsed_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
     suites = {run.id: suite for suite in suites_among(runs) if len(suite.last_repeats) > 1 for run in suite.runs}
+    sources = shared_p50_sources(suites.values())
     rows = []
     for run in runs:
         if (suite := suites.get(run.id)) is not None:
-            rows += _suite_rows(suite) if run.id == suite.runs[-1].id else []
+            rows += _suite_rows(suite, short=bool(sources)) if run.id == suite.runs[-1].id else []
         elif run.id not in hidden:
             steps = step_count_text(run, len(folded[run.id])) if run.id in folded else ""
             rows.append(_row_of(run, _origin_cells(run), steps))
     lines = run_table_lines("run", rows)
-    if suites:
-        lines.append("a suite's row has the speed of its fastest scenario")
+    if sources:
+        lines.append(f"a suite's p50: {sources}")
     if folded:
         lines.append(f"`{PROGRAM} runs show ID` lists the steps or trials of a row")
     return lines
 
 
-def _suite_rows(suite: Suite) -> list[RunCells]:
+def suite_p50_text(suite: Suite, *, short: bool = False) -> str:
+    """Return ``write-1u 2.39, read-1u 0.59``, or in ``short`` ``w 2.39, r 0.59``."""
+    texts = []
+    for latency in suite.latencies:
+        name = latency.requests[0] if short else one_line(latency.scenario, 40)
+        texts.append(f"{name} {milliseconds(latency.p50_us)}")
+    return ", ".join(texts) or UNKNOWN_TEXT
+
+
+def shared_p50_sources(suites: Iterable[Suite]) -> str:
+    """Return the legend of the short `suite_p50_text`, such as ``w is write-1u, r is read-1u``. Return nothing if the
+    suites take their p50 from different scenarios: without the names they would look comparable."""
+    scenario_by_requests: dict[str, str] = {}
+    for suite in suites:
+        for latency in suite.latencies:
+            if scenario_by_requests.setdefault(latency.requests, latency.scenario) != latency.scenario:
+                return ""
+    return ", ".join(f"{requests[0]} is {one_line(name, 40)}" for requests, name in scenario_by_requests.items())
+
+
+def _suite_rows(suite: Suite, *, short: bool) -> list[RunCells]:
     """Return the suite's own row, and those of its runs indented below it."""
     listed = suite.listed_as
     texts = _origin_cells(listed) | {"commit": listed.git_commit[:7]}
     heading = _row_of(listed, texts, counted(len(suite.last_repeats), "scenario"))
+    heading = replace(heading, numbers=heading.numbers | {P50_COLUMN: suite_p50_text(suite, short=short)})
     rows = [_row_of(run, _origin_cells(run)) for run in suite.runs]
     return [heading, *(replace(row, id=f"  {row.id}") for row in rows)]
 

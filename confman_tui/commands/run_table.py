@@ -36,7 +36,9 @@ def run_table_lines(id_title: str, rows: Sequence[RunCells]) -> list[str]:
     lines = _table(id_title, rows, _OPTIONAL_COLUMNS).styled_lines(width)
     if len(lines) > 1 + len(rows):
         short_rows = [replace(row, verdict=row.short_verdict or row.verdict) for row in rows]
-        lines = _table(id_title, short_rows, (*_OPTIONAL_COLUMNS, "commit", "req/s", "label")).styled_lines(width)
+        lines = _table(id_title, short_rows, (*_OPTIONAL_COLUMNS, "commit", "p50 ms", "req/s", "label")).styled_lines(
+            width
+        )
     return (terminal_of(sys.stdout) or PLAIN).render(lines).splitlines()
 
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from statistics import median
 
 import msgspec
 
 from confman_tui.results.manifest import Manifest, ManifestMetrics
 from confman_tui.results.related_runs import without_copies
+from confman_tui.results.suite_latency import SuiteLatency, latencies_of_saved_runs
 from confman_tui.results.verdict import State
 
 SUITE = "suite"
@@ -35,19 +35,12 @@ class Suite(msgspec.Struct, frozen=True):
         return {run.of_scenario: run for run in self.runs}
 
     @property
-    def fastest_scenario(self) -> str:
-        """The scenario whose speed stands for the suite, as in its summary."""
-        return max(self.last_repeats, key=lambda scenario: self._median(scenario, "rps") or 0.0)
-
-    def _median(self, scenario: str, metric: str) -> float | None:
-        values = [getattr(run.metrics, metric) for run in self.runs if run.of_scenario == scenario]
-        known = [value for value in values if value is not None]
-        return median(known) if known else None
+    def latencies(self) -> list[SuiteLatency]:
+        return latencies_of_saved_runs(self.runs)
 
     @property
     def listed_as(self) -> Manifest:
-        """The suite as one row of a list of runs: the worst verdict, the totals, and the fastest scenario's speed."""
-        speed = {metric: self._median(self.fastest_scenario, metric) for metric in ("rps", "p50_us", "p99_us")}
+        """The suite as one row of a list of runs: the worst verdict and the totals. No one speed stands for it."""
         labels = {run.label for run in self.runs}
         totals = _totals([run.listed_metrics for run in self.runs])
         unfinished = [run for run in self.runs if not run.complete]
@@ -64,7 +57,7 @@ class Suite(msgspec.Struct, frozen=True):
             duration_s=None,
             repeats=1,
             entries_before=self.runs[0].suite_entries_before,
-            metrics=msgspec.structs.replace(totals, **speed),
+            metrics=msgspec.structs.replace(totals, rps=None, p50_us=None, p99_us=None),
             command=None,
         )
 

@@ -81,6 +81,7 @@ def test_a_wide_list_has_a_row_for_each_run(tmp_path, monkeypatch):
         "Confman",
         folders[0].manifest.cluster.name,
         "88.0",
+        "34.1",
         "110",
         "12",
         "1",

@@ -16,6 +16,7 @@ from confman_tui.commands.compared_suites import (
     overview_of_last_suite,
 )
 from confman_tui.core.errors import EXIT_DATA_LOSS
+from confman_tui.core.text.numbers import milliseconds
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.tables.terminal import PLAIN
@@ -324,7 +325,7 @@ async def test_compare_alone_marks_a_row_that_a_suite_lacks_and_exits_by_the_ver
     assert command(capsys, "compare first..second")[0] == 2
 
 
-async def test_each_suite_is_listed_with_its_own_commit_and_its_speed(store, capsys):
+async def test_each_suite_is_listed_with_its_own_commit_and_the_p50_of_its_reads(store, capsys):
     def check_out(commit):
         Path(".git").mkdir(exist_ok=True)
         Path(".git/HEAD").write_text(commit)
@@ -333,11 +334,12 @@ async def test_each_suite_is_listed_with_its_own_commit_and_its_speed(store, cap
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         await request_scenarios(*opened, ("read-1u", "read-10u"))
         check_out("b" * 40)
-        _, fastest = await request_scenarios(*opened, ("read-1u", "read-10u"))
+        one_user, _ = await request_scenarios(*opened, ("read-1u", "read-10u"))
     assert [run.git_commit[0] for run in store.runs()] == list("bbaa")
-    assert re.search(
-        rf"(?m)^{latest_suite(store).id} +b{{7}} .* {fastest.outcome.rps:.1f} ", command(capsys, "runs")[1]
-    )
+    listed = command(capsys, "runs")[1]
+    p50 = milliseconds(one_user.outcome.p50_us)
+    assert re.search(rf"(?m)^{latest_suite(store).id} +b{{7}} .* - +r {p50} +- ", listed), listed
+    assert listed.splitlines()[-1] == "a suite's p50: r is read-1u"
 
 
 async def test_a_series_says_that_think_time_caps_it_and_its_compared_rows_name_their_step(store, capsys):

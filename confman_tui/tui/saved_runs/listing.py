@@ -11,7 +11,7 @@ from functools import partial
 from rich.cells import cell_len
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.commands.run_listing import METRIC_COLUMNS, metric_text
+from confman_tui.commands.run_listing import METRIC_COLUMNS, P50_COLUMN, metric_text, shared_p50_sources, suite_p50_text
 from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
@@ -179,6 +179,13 @@ def _metric_column(title: str, width: int, drop_priority: int) -> RunColumn:
     return RunColumn(title, width, drop_priority, text, order)
 
 
+def _p50_cell(row: RunRow, width: int) -> str:
+    if row.suite is None:
+        return "" if row.manifest is None else metric_text(row.manifest, P50_COLUMN)
+    text = suite_p50_text(row.suite)
+    return text if cell_len(text) <= width else suite_p50_text(row.suite, short=True)
+
+
 _text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)
 MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
@@ -186,9 +193,14 @@ COLUMNS: tuple[RunColumn, ...] = (
     _text_column("label", 10, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
     _text_column("scenario", 15, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
     _text_column("cluster", 8, 9, _cluster_cell, lambda row: _cluster_cell(row, 200)),
-    *(_metric_column("req/s", 7, 1), _metric_column("p99 ms", 7, 2), _metric_column("failed", 7, 4)),
-    *(_metric_column("elections", 9, 7), _metric_column("downtime", 9, 6), _metric_column("lost", 5, 3)),
-    _text_column("verdict", 22, 5, _verdict_cell, lambda row: row.verdict),
+    _metric_column("req/s", 7, 1),
+    replace(_metric_column(P50_COLUMN, 7, 1), cell_text=_p50_cell),
+    _metric_column("p99 ms", 7, 5),
+    _metric_column("failed", 7, 3),
+    _metric_column("elections", 9, 10),
+    _metric_column("downtime", 9, 6),
+    _metric_column("lost", 5, 2),
+    _text_column("verdict", 22, 4, _verdict_cell, lambda row: row.verdict),
 )
 COLUMNS_BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
@@ -198,15 +210,20 @@ _MAX_TEXT_WIDTH = 80
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
-    """Return (column, width) of the columns that fit. Time and verdict are narrowed first, then columns are dropped."""
+    """Return (column, width) of the columns that fit. Time, verdict and p50 narrow before columns are dropped."""
     full = _full_widths(rows)
     widths = {title: min(cells, _MIN_WIDTHS.get(title, cells)) for title, cells in full.items()}
+    suites = [row.suite for row in rows if row.suite is not None]
+    if shared_p50_sources(suites):
+        widths[P50_COLUMN] = _p50_width(suites, short=True)
 
     def spare() -> int:
         return width - MARKER_COLUMN_WIDTH - sum(cells + 1 for cells in widths.values())
 
     while len(widths) > 1 and spare() < 0:
         del widths[max(widths, key=lambda title: (COLUMNS_BY_TITLE[title].drop_priority, title != "scenario"))]
+    if P50_COLUMN in widths and full[P50_COLUMN] <= widths[P50_COLUMN] + spare():
+        widths[P50_COLUMN] = full[P50_COLUMN]
     if "verdict" in widths:
         widths["verdict"] = min(full["verdict"], widths["verdict"] + spare())
     # part of a time would be useless
@@ -222,7 +239,13 @@ def _full_widths(rows: Sequence[RunRow]) -> dict[str, int]:
     for title in _TEXT_COLUMNS if rows else ():
         cell_text = COLUMNS_BY_TITLE[title].cell_text
         widths[title] = max(len(title) + 1, *(cell_len(cell_text(row, _MAX_TEXT_WIDTH)) for row in rows))
+    widths[P50_COLUMN] = _p50_width([row.suite for row in rows if row.suite is not None], short=False)
     return widths
+
+
+def _p50_width(suites: Sequence[Suite], *, short: bool) -> int:
+    suite_widths = [cell_len(suite_p50_text(suite, short=short)) for suite in suites]
+    return max([COLUMNS_BY_TITLE[P50_COLUMN].width, *suite_widths])
 
 
 @dataclass(frozen=True, slots=True)
@@ -290,7 +313,9 @@ def details_line(row: RunRow) -> str:
         return clean(row.read_error or f"{row.id} can't be read", 400)
     parts = step_count_text(run, row.step_count) if row.step_count else ""
     if row.suite is not None:
-        parts = f"{numbers.counted(len(row.suite.last_repeats), 'scenario')}, speed of {row.suite.fastest_scenario}"
+        parts = numbers.counted(len(row.suite.last_repeats), "scenario")
+        if row.suite.latencies:
+            parts = f"p50 ms: {suite_p50_text(row.suite)} · {parts}"
     pieces = [parts, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:

@@ -8,6 +8,8 @@ from rich.cells import cell_len
 from confman_tui.core.errors import Bottleneck
 from confman_tui.results.manifest import Manifest, ManifestMetrics
 from confman_tui.results.run_kind import RunKind
+from confman_tui.results.suites import Suite
+from confman_tui.settings.scenarios import by_name
 from confman_tui.tui.saved_runs.listing import (
     COLUMNS,
     MARKER_COLUMN_WIDTH,
@@ -60,14 +62,47 @@ def test_the_columns_fit_and_the_widest_screen_has_all(width):
     chosen = columns_for(width)
     assert MARKER_COLUMN_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
     assert next(column.title for column, _ in chosen) == "when"
-    assert len(chosen) == len(COLUMNS) or width < 116
+    dropped = {column.title for column in COLUMNS} - {column.title for column, _ in chosen}
+    assert dropped == {116: {"elections"}, 196: set()}.get(width, dropped)
     for shown in (row(metrics=GOOD, label="before the fix of the log's flush"), DAMAGED):
         assert all(cell_len(column.cell_text(shown, cells)) <= cells for column, cells in chosen)
 
 
 def test_the_smallest_screen_still_says_when_what_and_how_fast():
     titles = [column.title for column, _ in columns_for(56)]
-    assert titles[:4] == ["when", "scenario", "req/s", "p99 ms"]
+    assert titles[:4] == ["when", "scenario", "req/s", "p50 ms"]
+
+
+def suite_row(name, p50_us_by_scenario):
+    runs = []
+    for scenario, p50_us in p50_us_by_scenario.items():
+        metrics = ManifestMetrics(rps=435.5, p50_us=p50_us, p99_us=99_000)
+        runs.append(manifest(scenario=scenario, of_scenario=scenario, users=by_name(scenario).users, metrics=metrics))
+    suite = Suite(name, tuple(runs))
+    return RunRow(name, suite.listed_as, suite=suite)
+
+
+def speed_cells(width, rows):
+    columns = [(column, cells) for column, cells in columns_for(width, rows) if column.title[0] in "rp"]
+    return [[column.cell_text(shown, cells) for column, cells in columns] for shown in rows]
+
+
+def test_a_suite_has_no_single_speed_but_the_p50_of_writes_and_of_reads():
+    rows = [
+        suite_row("old", {"write-1u": 2_000, "read-1u": 900}),
+        suite_row("new", {"write-1u": 16_000, "read-1u": 500}),
+    ]
+    assert speed_cells(196, rows) == [
+        ["-", "write-1u 2.00, read-1u 0.90", "-"],
+        ["-", "write-1u 16.0, read-1u 0.50", "-"],
+    ]
+    assert [cells[1] for cells in speed_cells(76, rows)] == ["w 2.00, r 0.90", "w 16.0, r 0.50"]
+    assert "p50 ms: write-1u 16.0, read-1u 0.50" in details_line(rows[1])
+
+
+def test_suites_of_different_scenarios_name_them_on_a_narrow_screen_too():
+    rows = [suite_row("old", {"write-1u": 2_000, "read-1u": 900}), suite_row("new", {"write-10u": 3_000})]
+    assert [cells[1] for cells in speed_cells(76, rows)] == ["write-1u 2.00, read-1u 0.90", "write-10u 3.00"]
 
 
 def test_each_column_sorts_and_what_is_not_known_comes_last():
