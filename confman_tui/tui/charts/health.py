@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from itertools import chain
+from typing import Literal
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.presentation.graphs.gap_reasons import GapReason
@@ -23,17 +23,14 @@ class HealthPlot(TimePlot):
         history = view.history
         grid = view.grid
         leader = history.timeline.roles.leader.latest_value
-        lines = [
-            Series(
-                ("★ " if node == leader else "") + view.names(node),
-                member_role(place),
-                grid.peaks(
-                    (since, until, took * 1000)
-                    for since, until, took in history.slowest_polls(node, grid.start, grid.end)
-                ),
-            )
-            for place, node in enumerate(history.nodes)
-        ]
+        lines = []
+        for place, node in enumerate(history.nodes):
+            name = view.names(node)
+            if node == leader:
+                name = f"★ {name}"
+            polls = history.slowest_polls(node, grid.start, grid.end)
+            peaks_ms = grid.peaks((since, until, took_s * 1000) for since, until, took_s in polls)
+            lines.append(Series(name, member_role(place), peaks_ms))
         return Plot("ping: health check latency · ms, log", lines=lines, log_ms=True)
 
 
@@ -44,29 +41,42 @@ class HeartbeatPlot(TimePlot):
 
     def plot(self, view: PlotView) -> Plot:
         grid = view.grid
-        found = {node: list(view.history.metrics.spans(node, grid.start, grid.end)) for node in view.history.nodes}
-        every = list(chain(*found.values()))
-        p99 = " p99" if any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in every) else ""
-        lines = [
-            Series(f"fsync{p99} {view.names(node)}", member_role(place), _peaks_ms(spans, "flushes", grid))
-            for place, (node, spans) in enumerate(found.items())
-        ]
+        history = view.history
+        # A span is a node's activity between two scrapes.
+        spans_by_node = {node: list(history.metrics.spans(node, grid.start, grid.end)) for node in history.nodes}
+        all_spans: list[NodeActivity] = []
+        for spans in spans_by_node.values():
+            all_spans += spans
+        has_p99 = any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in all_spans)
+        suffix = " p99" if has_p99 else ""
+
+        lines = []
+        for place, (node, spans) in enumerate(spans_by_node.items()):
+            name = f"fsync{suffix} {view.names(node)}"
+            lines.append(Series(name, member_role(place), _peaks_ms(spans, "flushes", grid)))
         # the heartbeats last, so that no fsync line hides them
-        lines.append(Series(f"heartbeat{p99}", "good", _peaks_ms(every, "heartbeats", grid)))
-        gaps = gaps_while_idle(view, lines, ((span.since, span.until) for span in every))
+        lines.append(Series(f"heartbeat{suffix}", "good", _peaks_ms(all_spans, "heartbeats", grid)))
+
+        gaps = gaps_while_idle(view, lines, ((span.since, span.until) for span in all_spans))
         return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True, gaps=gaps)
 
 
 def gaps_while_idle(view: PlotView, series: Sequence[Series], observed: Iterable[tuple[float, float]]) -> ColumnGaps:
-    """Return the gaps of a graph that has no value in an ``observed`` period if the nodes had nothing to do."""
-    known = [GapReason.NO_LOAD if seen else None for seen in view.grid.peaks((*period, 1.0) for period in observed)]
-    return reading_gaps(view.grid, [one.values for one in series], view.axis.now, known)
+    """Return the gaps of a graph that has values only while the nodes have work. An empty column within an
+    ``observed`` period had no load, and any other was not observed."""
+    grid = view.grid
+    known: list[GapReason | None] = [None] * grid.cells
+    for since, until in observed:
+        for cell in grid.cells_of(since, until):
+            known[cell] = GapReason.NO_LOAD
+    return reading_gaps(grid, [line.values for line in series], view.axis.now, known)
 
 
-def _peaks_ms(intervals: Iterable[NodeActivity], field: str, grid: Grid) -> ColumnValues:
-    """Return each column's peak of ``field`` (heartbeats or WAL fsyncs), from the scrape intervals that cover it."""
-    return grid.peaks(
-        (span.since, span.until, max(found.peak_ms, _MIN_MS))
-        for span in intervals
-        if (found := getattr(span, field)).count
-    )
+def _peaks_ms(spans: Iterable[NodeActivity], field: Literal["flushes", "heartbeats"], grid: Grid) -> ColumnValues:
+    """Return each column's slowest WAL fsync or heartbeat, from the spans that cover it."""
+    peaks = []
+    for span in spans:
+        durations = getattr(span, field)
+        if durations.count:
+            peaks.append((span.since, span.until, max(durations.peak_ms, _MIN_MS)))
+    return grid.peaks(peaks)

@@ -1,4 +1,9 @@
-"""Chooses round values for axis ticks, and keeps axis scales from jumping between redraws."""
+"""Chooses round values for axis ticks, and keeps axis scales from jumping between redraws.
+
+A terminal can draw a tick only at the edge of a row. So `RowScale` does not stretch a range over the rows: it chooses
+what one row is worth, so that the range fits and round values fall on edges. `LinearScale` and `LogScale` choose the
+range that it is given: they widen it at once, but narrow it only after a delay.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +17,7 @@ from confman_tui.tui.charts.axis import TimeAxis, format_clock
 
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
 _ROWS_PER_DECADE = (12, 10, 8, 6, 4, 3, 2, 1.5, 1, 1 / 2, 1 / 4, 1 / 8, 1 / 16)
+"""The scales that a logarithmic axis can have, finest first. A decade is a factor of ten."""
 _MAX_ROWS_PER_TICK = 5
 _MAX_SPARE_FACTOR = 1.25
 """A linear axis may be this much higher than necessary, to get more ticks."""
@@ -37,17 +43,35 @@ def time_step(span_s: float, columns: int, min_columns: int = 9) -> int:
 def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     """Return (seconds from the axis' start, label) of each tick: time into the run, time ago, or time of day."""
     if axis.origin is not None:
-        step, offset = time_step(axis.span, columns), axis.origin - axis.start
-        steps = range(max(0, math.ceil(-offset / step)), math.floor((axis.span - offset) / step) + 1)
-        return [(offset + step * i, elapsed_label(step * i)) for i in steps]
+        return _ticks_into_run(axis, axis.origin, columns)
     if axis.live:
-        step = time_step(axis.span, columns)
-        count = math.floor(axis.span / step)
-        ticks = [(axis.span - step * i, ago_label(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
-        return [tick for tick in ticks if tick[0] > 0]
+        return _ticks_ago(axis, columns)
+    return _ticks_of_day(axis, columns)
+
+
+def _ticks_into_run(axis: TimeAxis, run_start: float, columns: int) -> list[tuple[float, str]]:
+    step = time_step(axis.span, columns)
+    offset = run_start - axis.start  # negative if the run began before the axis
+    first = max(0, math.ceil(-offset / step))
+    last = math.floor((axis.span - offset) / step)
+    return [(offset + step * number, elapsed_label(step * number)) for number in range(first, last + 1)]
+
+
+def _ticks_ago(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
+    step = time_step(axis.span, columns)
+    ticks = []
+    for number in reversed(range(math.floor(axis.span / step) + 1)):
+        ago_s = step * number
+        if ago_s < axis.span:
+            ticks.append((axis.span - ago_s, ago_label(ago_s, in_minutes=step % 60 == 0)))
+    return ticks
+
+
+def _ticks_of_day(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     step = time_step(axis.span, columns, min_columns=12)
     first = math.ceil(axis.start / step) * step
-    moments = [first + step * i for i in range(math.floor((axis.end - first) / step) + 1)]
+    count = math.floor((axis.end - first) / step) + 1
+    moments = [first + step * number for number in range(count)]
     return [(at - axis.start, format_clock(at)) for at in moments]
 
 
@@ -68,47 +92,82 @@ class RowScale:
     def linear(
         cls, highest: float, rows: int, min_step: float = 1.0, label: Callable[[float], str] = rate_label
     ) -> RowScale:
-        """Return an axis from zero that reaches ``highest`` and has round ticks, at least ``min_step`` apart."""
-        spacings = range(1 if rows < 5 else 2, max(min(rows - 1, _MAX_ROWS_PER_TICK), 1) + 1)
-        options = [(max(nice_step(highest * every, rows), min_step) / every, every) for every in spacings]
-        per_row, every = next(one for one in options if one[0] <= min(options)[0] * _MAX_SPARE_FACTOR)
-        labels = {row: label(round(row * per_row, 9)) for row in range(0, rows, every)}
-        return cls(rows, False, 0.0, per_row, labels)
+        """Return an axis from zero that reaches ``highest`` and has round ticks, at least ``min_step`` apart.
+
+        Example: 8 rows up to 70. A tick every 2 rows needs steps of 20, which is 10 per row. Every 3, 4 and 5 rows
+        need steps of 50: 16.7, 12.5 and 10 per row. We take the densest ticks whose value per row is close to the
+        smallest: every 2 rows.
+        """
+        min_spacing = 1 if rows < 5 else 2
+        max_spacing = max(min(rows - 1, _MAX_ROWS_PER_TICK), 1)
+        per_row_by_spacing = {}
+        for spacing in range(min_spacing, max_spacing + 1):
+            step = max(nice_step(highest * spacing, rows), min_step)
+            per_row_by_spacing[spacing] = step / spacing
+
+        max_per_row = min(per_row_by_spacing.values()) * _MAX_SPARE_FACTOR
+        rows_per_tick = min(spacing for spacing, per_row in per_row_by_spacing.items() if per_row <= max_per_row)
+        per_row = per_row_by_spacing[rows_per_tick]
+        labels = {row: label(round(row * per_row, 9)) for row in range(0, rows, rows_per_tick)}
+        return cls(rows, log=False, bottom=0.0, per_row=per_row, labels=labels)
 
     @classmethod
     def logarithmic(cls, low_ms: float, high_ms: float, rows: int) -> RowScale:
         """Return the finest axis that covers the range, with ticks at 1, 10, 100 … or at 1, 3, 10, 30 …."""
+        per_decade = _finest_rows_per_decade(low_ms, high_ms, rows)
+        first_edge, last_edge = _covering_edges(low_ms, high_ms, per_decade)
+        if per_decade == 1 and last_edge - first_edge + 2 <= rows:
+            first_edge -= 1  # or the lowest values would be too flat to see, below rows that stay empty
 
-        def origin(per_decade: float) -> int:
-            """Return the exponent of a tick. With three rows for two decades, 10 ms and 1 s say more than 1 and 100."""
-            return int(per_decade == 1.5)
-
-        def edges(per_decade: float) -> tuple[int, int]:
-            low, high = ((math.log10(value) - origin(per_decade)) * per_decade for value in (low_ms, high_ms))
-            return math.floor(low + 1e-6), math.ceil(high - 1e-6)
-
-        fitting = (
-            one for one in _ROWS_PER_DECADE if (one != 1.5 or rows >= 6) and edges(one)[1] - edges(one)[0] <= rows
-        )
-        per_decade = next(fitting, _ROWS_PER_DECADE[-1])
-        first, last = edges(per_decade)
-        if per_decade == 1 and last - first + 2 <= rows:
-            first -= 1  # or the lowest values would be too flat to see, below rows that stay empty
-        every = per_decade // 2 if per_decade >= 4 else max(per_decade, 1)
-        shift = origin(per_decade)
-        exponents = {row: shift + (first + row) / per_decade for row in range(rows) if (first + row) % every == 0}
-        labels = {row: milliseconds_label(10.0 ** (at // 1) * (3 if at % 1 else 1)) for row, at in exponents.items()}
-        return cls(rows, True, shift + first / per_decade, 1 / per_decade, labels)
+        has_half_decades = per_decade >= 4
+        rows_per_tick = per_decade // 2 if has_half_decades else max(per_decade, 1)
+        origin = _exponent_of_edge_zero(per_decade)
+        labels = {}
+        for row in range(rows):
+            edge = first_edge + row
+            if edge % rows_per_tick == 0:
+                exponent, fraction = divmod(origin + edge / per_decade, 1)
+                factor = 3 if fraction else 1  # half a decade is a factor of 3.16
+                labels[row] = milliseconds_label(10.0**exponent * factor)
+        return cls(rows, log=True, bottom=origin + first_edge / per_decade, per_row=1 / per_decade, labels=labels)
 
     def height(self, value: float) -> float:
         """Return how many rows above the lowest edge a value lies."""
-        position = (math.log10(value) if value > 0 else -math.inf) if self.log else value
+        position = value
+        if self.log:
+            position = math.log10(value) if value > 0 else -math.inf
         return (position - self.bottom) / self.per_row if position > self.bottom else 0.0
 
     def height_inside(self, value: float) -> float:
         """Return `height`, but never at or above the upper edge, which belongs to the graph above."""
-        height, limit = self.height(value), self.rows - 0.01
+        height = self.height(value)
+        limit = self.rows - 0.01
         return height if height < limit else limit
+
+
+def _finest_rows_per_decade(low_ms: float, high_ms: float, rows: int) -> float:
+    for per_decade in _ROWS_PER_DECADE:
+        if per_decade == 1.5 and rows < 6:
+            continue  # its ticks are three rows apart, so there might be only one
+        first_edge, last_edge = _covering_edges(low_ms, high_ms, per_decade)
+        if last_edge - first_edge <= rows:
+            return per_decade
+    return _ROWS_PER_DECADE[-1]
+
+
+def _covering_edges(low_ms: float, high_ms: float, per_decade: float) -> tuple[int, int]:
+    """Return the numbers of the row edges just below and above the range, on an endless logarithmic axis. With 2 rows
+    per decade, edge 0 is at 1 ms and edge 2 at 10 ms, so the range from 5 to 80 ms lies between the edges 1 and 4."""
+    origin = _exponent_of_edge_zero(per_decade)
+    low = (math.log10(low_ms) - origin) * per_decade
+    high = (math.log10(high_ms) - origin) * per_decade
+    return math.floor(low + 1e-6), math.ceil(high - 1e-6)
+
+
+def _exponent_of_edge_zero(per_decade: float) -> int:
+    """Edge 0 always has a tick, and is normally at 1 ms. With 1.5 rows per decade, only every other decade has a tick.
+    Edge 0 is then at 10 ms, because 10 ms and 1 s say more than 1 and 100 ms."""
+    return 1 if per_decade == 1.5 else 0
 
 
 @dataclass(slots=True)
@@ -120,19 +179,23 @@ class LinearScale:
     _oversized_since: float | None = None
 
     def reset(self) -> None:
-        self.top, self._oversized_since = 0.0, None
+        self._set_top(0.0)
+
+    def _set_top(self, top: float) -> None:
+        self.top = top
+        self._oversized_since = None
 
     def fit(self, highest: float, max_steps: int, now: float) -> float:
         """Update and return ``top``, a round value that covers ``highest`` in at most ``max_steps`` tick steps."""
         wanted, _ = linear_top_and_step(highest, max_steps)
         if wanted >= self.top:
-            self.top, self._oversized_since = wanted, None
-        elif wanted > 0.7 * self.top:
+            self._set_top(wanted)
+        elif wanted > 0.7 * self.top:  # not worth a change
             self._oversized_since = None
         elif self._oversized_since is None or now < self._oversized_since:
             self._oversized_since = now
         elif now - self._oversized_since >= self.shrink_after_s:
-            self.top, self._oversized_since = wanted, None
+            self._set_top(wanted)
         return self.top
 
 
@@ -148,17 +211,19 @@ class LogScale:
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
         """Update and return the axis' (low, high), so that they cover ``lowest`` and ``highest``."""
         wanted = Axis.log_covering((lowest, highest))
-        low, high = wanted.low, wanted.high
-        if self.high == 0:
-            self.low, self.high = low, high
-        wider = (min(low, self.low), max(high, self.high))
-        if wider != (self.low, self.high):
-            self.low, self.high = wider
-            self._oversized_since = None
-        elif (low, high) == wider:
+        if self.high == 0:  # the first call
+            self._set_ends(wanted.low, wanted.high)
+        elif wanted.low < self.low or wanted.high > self.high:
+            self._set_ends(min(wanted.low, self.low), max(wanted.high, self.high))
+        elif wanted.low == self.low and wanted.high == self.high:
             self._oversized_since = None
         elif self._oversized_since is None or now < self._oversized_since:
             self._oversized_since = now
         elif now - self._oversized_since >= self.shrink_after_s:
-            self.low, self.high, self._oversized_since = low, high, None
+            self._set_ends(wanted.low, wanted.high)
         return self.low, self.high
+
+    def _set_ends(self, low: float, high: float) -> None:
+        self.low = low
+        self.high = high
+        self._oversized_since = None
