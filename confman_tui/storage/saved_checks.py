@@ -1,4 +1,9 @@
-"""Runs the checks again over the history of a saved run."""
+"""Runs the checks again over the history of a saved run, for the ``check`` command.
+
+A run that failed must not seem to pass here. So a failed check that can't be repeated stays failed, and a failure
+that is no check's, such as a threshold, gets a note. A run's "family" is the steps of its series, or its repeats, or
+else only the run itself.
+"""
 
 from __future__ import annotations
 
@@ -34,12 +39,17 @@ RUN_CHECK = "run"
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
     """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
     family = _family_of(store, run)
-    checked = {member.id: _check_run(member) for member in family}
-    for member in {member.id: member for member in (*family, run)}.values():
+    findings_by_id = {member.id: _check_run(member) for member in family}
+
+    # A series is not among its own steps, but can have failures of its own.
+    runs_by_id = {member.id: member for member in family}
+    runs_by_id[run.id] = run
+    for run_id, member in runs_by_id.items():
         with suppress(ResultsError):  # which `_check_run` reports
-            if (note := _note_on_other_failures(member, checked.get(member.id, ()))) is not None:
-                checked.setdefault(member.id, []).append(note)
-    return checked
+            note = _note_on_other_failures(member, findings_by_id.get(run_id, ()))
+            if note is not None:
+                findings_by_id.setdefault(run_id, []).append(note)
+    return findings_by_id
 
 
 def _note_on_other_failures(run: StoredRun, checked: Sequence[Finding]) -> Finding | None:
@@ -49,8 +59,8 @@ def _note_on_other_failures(run: StoredRun, checked: Sequence[Finding]) -> Findi
         reasons += reasons_of(series_findings(series))
     elif (result := run.drill() or run.result()) is not None:
         reasons += verdict_of(result).reasons
-    shown = {finding.check for finding in checked if finding.exit_code}
-    others = [reason for reason in verdict_of_reasons(reasons).failures if reason.finding.check not in shown]
+    failed_checks = {finding.check for finding in checked if finding.exit_code}
+    others = [reason for reason in verdict_of_reasons(reasons).failures if reason.finding.check not in failed_checks]
     if not others:
         return None
     why = "; ".join(dict.fromkeys(finding_text(reason.finding) for reason in others))
@@ -68,8 +78,9 @@ def saved_node_names(store: RunStore | None, run: StoredRun) -> dict[str, NodeNa
 
 
 def _family_of(store: RunStore | None, run: StoredRun) -> Sequence[StoredRun]:
-    family = () if store is None else store.steps(run) or store.repeats(run)
-    return family or (run,)
+    if store is None:
+        return (run,)
+    return store.steps(run) or store.repeats(run) or (run,)
 
 
 def _check_run(run: StoredRun) -> list[Finding]:
@@ -83,9 +94,12 @@ def _check_run(run: StoredRun) -> list[Finding]:
         findings = [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, str(error))]
     else:
         findings = _check_history(saved, result)
+    if result is None:
+        return findings
+
     # what failed or was inconclusive stays so if it can't be checked again
-    checked = {one.check for one in findings}
-    for recorded in findings_of(result) if result is not None else ():
+    checked = {finding.check for finding in findings}
+    for recorded in findings_of(result):
         if recorded.exit_code and recorded.check not in checked:
             statement = NotCheckedAgain(finding_text(recorded), nodes=recorded.nodes)
             findings.append(replace(recorded, statements=(statement.saved(),)))
@@ -93,27 +107,45 @@ def _check_run(run: StoredRun) -> list[Finding]:
 
 
 def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]:
-    history, findings = saved.history, list[Finding]()
-    is_disturbed = were_keys_removed(result.findings)
+    """Run each check that the history allows. ``saved.truncated`` names the namespaces that were saved only in part."""
+    history = saved.history
+    # If someone else removed the run's keys, or they expired, a missing key is not the cluster's fault.
+    keys_removed = were_keys_removed(result.findings)
     expired = have_keys_expired(result.findings)
+    findings: list[Finding] = []
+
     if result.verification is not None and not saved.truncated:
         violations = Violations()
         verification = verify_again(history.log, replace(result.verification, asked=True), violations)
-        if is_disturbed:
+        if keys_removed:
             verification = without_losses(verification, expired=expired)
-        findings.append(violations.with_proof(durability_finding(verification), history, only_phantoms=is_disturbed))
-    if (reads := result.reads_verdict) is not None and REGISTER_NAMESPACE not in saved.truncated:
-        findings.append(check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))[1])
-    # in part of a history, a missing operation would look like a violation
-    findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
-    findings = without_accusations(findings, expired=expired) if is_disturbed else findings
+        findings.append(violations.with_proof(durability_finding(verification), history, only_phantoms=keys_removed))
+
+    reads = result.reads_verdict
+    if reads is not None and REGISTER_NAMESPACE not in saved.truncated:
+        _, reads_finding = check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))
+        findings.append(reads_finding)
+
+    if saved.truncated:  # in part of a history, a missing operation would look like a violation
+        findings.append(truncation_finding(FindingStatus.INCONCLUSIVE))
+    else:
+        findings += run_checks(history)
+
+    if keys_removed:
+        findings = without_accusations(findings, expired=expired)
+    if not findings:
+        return [Finding.of_check(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, NothingToCheck())]
     surroundings = Surroundings(history.faults, result.elections, node_names=result.node_names)
-    findings = [_with_recorded_examples(surroundings.add_to(finding), result) for finding in findings]
-    return findings or [Finding.of_check(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, NothingToCheck())]
+    return [_with_recorded_examples(surroundings.add_to(finding), result) for finding in findings]
 
 
 def _with_recorded_examples(finding: Finding, result: ScenarioResult) -> Finding:
     """Prefer the run's own examples, which have what a history lacks: logged lines, errors and late phantoms."""
-    kinds = {ExampleKind.LATE_PHANTOM, *(example.kind for example in finding.examples)}
-    recorded = (example for found in result.findings if found.check == finding.check for example in found.examples)
-    return finding.with_examples((*(example for example in recorded if example.kind in kinds), *finding.examples))
+    kinds = {example.kind for example in finding.examples}
+    kinds.add(ExampleKind.LATE_PHANTOM)
+    examples = []
+    for recorded in result.findings:
+        if recorded.check == finding.check:
+            examples += [example for example in recorded.examples if example.kind in kinds]
+    examples += finding.examples
+    return finding.with_examples(examples)  # keeps the first of each kind

@@ -1,4 +1,8 @@
-"""The watchers and leases of one run: starts their process, records what it reports, and removes what it created."""
+"""The watchers and leases of one run: starts their process, records what it reports, and removes what it created.
+
+Watches and leases are together called "streams". They run beside the load in `observer/stream_process.py`; this is
+the session's side of that process.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +12,7 @@ import secrets
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from typing import NamedTuple
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.protocols import gateway_stream_limit
@@ -53,22 +58,31 @@ _LEASE_REMOVAL_TIMEOUT_S = 2.0
 
 def planned_watchers_and_leases(plan: RunPlan) -> tuple[int, int, int]:
     """Return (watchers, leases, TTL in seconds). Raises UsageError if the system can't support them."""
-    workload, name = plan.workload, plan.scenario
-    watchers, leases = workload.watchers, workload.leases
+    workload = plan.workload
+    name = plan.scenario
+    watchers = workload.watchers
+    leases = workload.leases
     if not (watchers or leases):
         return 0, 0, 0
     if name in WATCHER_OR_LEASE_PER_USER and plan.rate is None:
-        watchers, leases = watchers and plan.users, leases and plan.users
-    store = SYSTEMS[plan.access.system]
-    system, title = streams_for(name, workload, store), store.facts.title
-    if watchers > system.max_watchers:
-        raise UsageError(f"{name} has {watchers:,} watchers; at most {system.max_watchers:,} are allowed on {title}")
-    ttl_s, (low, high) = workload.lease_ttl_s or system.ttl_s, system.ttl_range_s
-    if leases and (ttl_s % 1 or not low <= ttl_s <= high):
+        watchers = plan.users if watchers else 0
+        leases = plan.users if leases else 0
+
+    system = SYSTEMS[plan.access.system]
+    streams = streams_for(name, workload, system)
+    title = system.facts.title
+    if watchers > streams.max_watchers:
+        raise UsageError(f"{name} has {watchers:,} watchers; at most {streams.max_watchers:,} are allowed on {title}")
+
+    ttl_s = workload.lease_ttl_s or streams.ttl_s
+    low, high = streams.ttl_range_s
+    is_whole = ttl_s % 1 == 0
+    if leases and not (is_whole and low <= ttl_s <= high):
         raise UsageError(f"{name}: lease_ttl is {ttl_s:g} s; {title} takes whole seconds from {low} to {high:,}")
-    if ttl_s < (needed := math.ceil(leases * MIN_RENEWALS_PER_TTL / MAX_RENEWALS_PER_S)):
+    needed_ttl_s = math.ceil(leases * MIN_RENEWALS_PER_TTL / MAX_RENEWALS_PER_S)
+    if ttl_s < needed_ttl_s:
         raise UsageError(
-            f"{name}: {leases:,} leases need a lease_ttl of at least {needed} s, not {ttl_s:g} s, "
+            f"{name}: {leases:,} leases need a lease_ttl of at least {needed_ttl_s} s, not {ttl_s:g} s, "
             f"to stay within {MAX_RENEWALS_PER_S} renewals/s"
         )
     return watchers, leases, int(ttl_s)
@@ -83,27 +97,47 @@ async def check_gateway_streams(plan: RunPlan, nodes: Sequence[str], *, has_faul
     hang for every client. During a fault, the watchers of one member move to the others."""
     if not _watches_through_gateway(plan):
         return
-    tls, watchers = context_for(nodes, plan.tls), planned_watchers_and_leases(plan)[0]
-    limit = min(filter(None, await asyncio.gather(*(gateway_stream_limit(node, tls) for node in nodes))), default=0)
-    members = max(1, len(nodes) - has_faults)
-    if limit and watchers > (allowed := max(0, limit - _SPARE_GATEWAY_STREAMS) * members):
+    tls = context_for(nodes, plan.tls)
+    watchers, _, _ = planned_watchers_and_leases(plan)
+    limits = await asyncio.gather(*(gateway_stream_limit(node, tls) for node in nodes))
+    known_limits = [limit for limit in limits if limit]
+    if not known_limits:
+        return
+
+    limit = min(known_limits)
+    members_up = len(nodes) - 1 if has_faults else len(nodes)
+    allowed = max(0, limit - _SPARE_GATEWAY_STREAMS) * max(1, members_up)
+    if watchers > allowed:
         raise UsageError(
             f"{plan.scenario}: {watchers:,} watchers would use up the {limit:,} streams of a member's JSON gateway "
             f"(etcd's --max-concurrent-streams); use --protocol grpc, or at most {allowed:,} watchers"
         )
 
 
+class _StreamProcess(NamedTuple):
+    process: ChildProcess
+    pipe: MessagePipe
+
+
 class StreamMonitor:
     """Runs a workload's watchers and leases, if any. Call `start` before the load, `finish` after, `close` always."""
 
     def __init__(self, plan: RunPlan, monitor: Monitor, client: ClusterClient, emit: Sink, clock: Clock) -> None:
-        self._plan, self._monitor, self._client, self._emit, self._clock = plan, monitor, client, emit, clock
+        self._plan = plan
+        self._monitor = monitor
+        self._client = client
+        self._emit = emit
+        self._clock = clock
         self.watchers, self.leases, self._ttl_s = planned_watchers_and_leases(plan)
         self._watched_key = f"watched-{secrets.token_hex(4)}"
-        self._process_and_pipe: tuple[ChildProcess, MessagePipe] | None = None
-        self._ready, self._ended = asyncio.Event(), asyncio.Event()
+        self._child: _StreamProcess | None = None
+        self._ready = asyncio.Event()
+        """Set when all watches are open and all leases granted, and also when the process has ended."""
+        self._ended = asyncio.Event()
         self._unrecorded_operations: list[Operation] = []
+        """The process starts before the run's record does, so its first operations wait here."""
         self._members: tuple[str, ...] = ()
+        """The endpoints that the process was last told to use."""
         self._error = ""
         self.gaps = ReportGaps(REPORT_EVERY_S + MIN_UNOBSERVED_S)
         self._last_sample = StreamSample(0.0, 0.0)
@@ -114,15 +148,17 @@ class StreamMonitor:
             return True
         started = False
         try:
-            if self.leases:  # those of a program that was killed, before their registration is overwritten
-                await revoke_registered(
-                    self._client, LeaderRequests(self._monitor.write_endpoint, stop), self._plan.namespaces[0]
-                )
+            if self.leases:
+                # A program that was killed may have left leases. Revoke them before ours overwrite their registration.
+                requests = LeaderRequests(self._monitor.write_endpoint, stop)
+                await revoke_registered(self._client, requests, self._plan.namespaces[0])
             self._spawn_process()
             await unless_stopped(self._ready.wait(), stop, 0.0)
             if self._ended.is_set():
                 text = f"{self._plan.scenario}: {self.kinds_text} could not be started: {self._exit_reason()}"
-                raise ClusterError(f"{text}; {_GATEWAY_ADVICE}" if _watches_through_gateway(self._plan) else text)
+                if _watches_through_gateway(self._plan):
+                    text += f"; {_GATEWAY_ADVICE}"
+                raise ClusterError(text)
             started = not stop.is_set()
         except StoppedError:
             pass
@@ -134,29 +170,37 @@ class StreamMonitor:
     @property
     def kinds_text(self) -> str:
         """``watches``, ``leases`` or both, for messages; empty if the workload has neither."""
-        return " and ".join(word for word, count in (("watches", self.watchers), ("leases", self.leases)) if count)
+        kinds = []
+        if self.watchers:
+            kinds.append("watches")
+        if self.leases:
+            kinds.append("leases")
+        return " and ".join(kinds)
 
     async def finish(self, stop: asyncio.Event, wait_s: float) -> None:
         """Wait for the last events and renewals, then remove the leases and the watched key."""
-        if self._process_and_pipe is None:
+        if self._child is None:
             return
-        self._record_operations([])
+        self._record_operations([])  # those that still wait
         if self._ended.is_set():
             self._emit_notice(Level.ERROR, f"the process of the {self.kinds_text} ended early: {self._exit_reason()}")
-        self._process_and_pipe[1].send(Finish())
+        self._child.pipe.send(Finish())
+        last_renewals_s = self.leases / MAX_RENEWALS_PER_S
         with suppress(StoppedError, TimeoutError):
-            async with asyncio.timeout(max(wait_s, _MIN_FINISH_TIMEOUT_S) + self.leases / MAX_RENEWALS_PER_S):
+            async with asyncio.timeout(max(wait_s, _MIN_FINISH_TIMEOUT_S) + last_renewals_s):
                 await unless_stopped(self._ended.wait(), stop)
         await self._remove_leases_and_watched_key(stop)
 
     def close(self) -> None:
-        child, self._process_and_pipe = self._process_and_pipe, None
+        child = self._child
+        self._child = None
         if child is not None:
-            child[1].close()
-            child[0].end(0.0)
+            child.pipe.close()
+            child.process.end(0.0)
 
     def _spawn_process(self) -> None:
-        plan, now = self._plan, self._clock()
+        plan = self._plan
+        now = self._clock()
         raise_open_file_limit(self.watchers, 2)
         try:
             process = start(STREAM_PROCESS_MODULE)
@@ -165,19 +209,33 @@ class StreamMonitor:
         pipe = process.message_pipe(
             asyncio.get_running_loop(), StreamReport, self._on_process_report, self._on_process_exit
         )
-        self._process_and_pipe, self._members = (process, pipe), self._ready_members()
-        target = (self._members, plan.api_key, plan.access, plan.tls, plan.namespaces[0], self._watched_key)
-        pipe.send(StreamOptions(*target, self.watchers, self.leases, self._ttl_s, self._clock() - time.monotonic()))
+        self._child = _StreamProcess(process, pipe)
+        self._members = self._ready_members()
+        options = StreamOptions(
+            members=self._members,
+            api_key=plan.api_key,
+            access=plan.access,
+            tls=plan.tls,
+            namespace=plan.namespaces[0],
+            watched_key=self._watched_key,
+            watchers=self.watchers,
+            leases=self.leases,
+            ttl_s=self._ttl_s,
+            clock_offset=self._clock() - time.monotonic(),
+        )
+        pipe.send(options)
+
+        # The history begins with markers that tell the checks how many watchers and leases there are.
+        every_event = STREAMS[plan.access.system].every_event
         self._unrecorded_operations = [
-            client_count_marker(
-                Kind.WATCH_OPEN, self.watchers, now, every_event=STREAMS[plan.access.system].every_event
-            ),
+            client_count_marker(Kind.WATCH_OPEN, self.watchers, now, every_event=every_event),
             client_count_marker(Kind.LEASE_GRANT, self.leases, now),
         ]
 
     async def _remove_leases_and_watched_key(self, stop: asyncio.Event) -> None:
         self.close()
-        client, namespace = self._client, self._plan.namespaces[0]
+        client = self._client
+        namespace = self._plan.namespaces[0]
         requests = LeaderRequests(
             self._monitor.write_endpoint,
             stop,
@@ -206,9 +264,11 @@ class StreamMonitor:
             self._ready.set()
         if report.sample is not None:
             self._emit_sample_and_lease_notices(report.sample)
-        if self._process_and_pipe is not None and (members := self._ready_members()) != self._members:
-            self._members = members
-            self._process_and_pipe[1].send(UseMembers(members))
+        if self._child is not None:
+            members = self._ready_members()
+            if members != self._members:
+                self._members = members
+                self._child.pipe.send(UseMembers(members))
 
     def _record_operations(self, operations: list[Operation]) -> None:
         self._unrecorded_operations += operations
@@ -231,7 +291,9 @@ class StreamMonitor:
         self._ready.set()
 
     def _exit_reason(self) -> str:
-        return self._error or (self._process_and_pipe[0].exit_status_text() if self._process_and_pipe else "")
+        if self._error:
+            return self._error
+        return "" if self._child is None else self._child.process.exit_status_text()
 
     def _emit_notice(self, level: Level, text: str) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))

@@ -1,4 +1,10 @@
-"""Writes and reads ``_drill.json``, and writes ``_drill_rounds.csv``. File errors raise ResultsError."""
+"""Writes and reads ``_drill.json``, and writes ``_drill_rounds.csv``. File errors raise ResultsError.
+
+A drill injects a fault in each of several rounds. `drill_document` is the JSON that ``--json`` prints, with a row for
+each round. The CSV file has some fields of each row. The JSON file has further fields, from which `read_drill` can
+restore the whole result. As in `scenario_json.py`, a ``*_document`` function converts to JSON, and a ``*_fields``
+function converts that back to a constructor's arguments.
+"""
 
 from __future__ import annotations
 
@@ -47,10 +53,31 @@ from confman_tui.storage.files.scenario_json import findings_document, verdict_a
 from confman_tui.wording.verdicts import drill_sentence
 
 _COLUMNS = (
-    *("round", "fault", "node", "judged", "reason", "detect_s", "claim_s", "elect_s", "agree_s", "first_write_s"),
-    *("without_writes_s", "uncertainty_s", "recover90_s", "writes_missed", "term_before", "term_after", "new_leader"),
-    *("return_s", "no_return", *(f"back_{name}" for name in RECOVERY_STEPS)),
-    *("was_leader", "transfer", "votes_s", "client_stall_s", "stalled_users"),
+    "round",
+    "fault",
+    "node",
+    "judged",
+    "reason",
+    "detect_s",
+    "claim_s",
+    "elect_s",
+    "agree_s",
+    "first_write_s",
+    "without_writes_s",
+    "uncertainty_s",
+    "recover90_s",
+    "writes_missed",
+    "term_before",
+    "term_after",
+    "new_leader",
+    "return_s",
+    "no_return",
+    *(f"back_{name}" for name in RECOVERY_STEPS),
+    "was_leader",
+    "transfer",
+    "votes_s",
+    "client_stall_s",
+    "stalled_users",
 )
 
 
@@ -78,28 +105,37 @@ def drill_document(
 ) -> dict[str, Any]:
     measured = drill.measured
     verification = measured.verification
+    if verification is not None and not verification.asked:
+        verification = None
+    names = _node_names_of(drill)
     return {
         "version": __version__,
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
-        "rounds": [_round_document(round_, _node_names_of(drill)) for round_ in drill.rounds],
+        "rounds": [_round_document(round_, names) for round_ in drill.rounds],
         "rolling_restart": _rolling_restart_document(drill) if drill.is_rolling_restart else None,
         "protocol": measured.protocol,
         **copied_fields(drill.load_totals, "requests", "failures", "client_stall_s", "stalled_users"),
         "verdict": drill_sentence(drill),
         "stopped": drill.stopped,
-        "reproduce": [] if drill.load is None else list(drill.load.reproduce),
-        "reproduce_needs": [] if drill.load is None else list(map(str, drill.load.reproduce_needs)),
-        "node_data": "" if drill.load is None else drill.load.node_data,
+        **_reproduction_document(drill.load),
         "spread": distributions(drill.rounds),
-        "verification": verification_document(
-            verification if verification is not None and verification.asked else None
-        ),
+        "verification": verification_document(verification),
         "reads_verdict": reads_document(measured.reads_verdict),
         "availability": to_json(measured.availability),
         "thresholds": to_json(measured.thresholds),
         **verdict_and_findings_document(drill),
         "own_findings": None if drill.is_saved_verdict else findings_document(drill.own_findings),
+    }
+
+
+def _reproduction_document(load: ScenarioResult | None) -> dict[str, Any]:
+    if load is None:
+        return {"reproduce": [], "reproduce_needs": [], "node_data": ""}
+    return {
+        "reproduce": list(load.reproduce),
+        "reproduce_needs": list(map(str, load.reproduce_needs)),
+        "node_data": load.node_data,
     }
 
 
@@ -118,13 +154,18 @@ def save_drill(
 ) -> tuple[Path, ...]:
     """Write the drill's CSV and JSON files and return their paths. On an error, earlier files stay intact."""
     document = drill_document(drill, cluster, tier)
-    cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
-    table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
-    rounds = [
-        {**row, **_round_fields_only_in_json(round_, _node_names_of(drill))}
-        for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
-    ]
-    return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
+    rows = document["rounds"]
+
+    csv_rows = []
+    for row in rows:
+        csv_rows.append({name: row[name] for name in _COLUMNS})
+    csv_path = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, csv_rows)
+
+    names = _node_names_of(drill)
+    for row, round_ in zip(rows, drill.rounds, strict=True):
+        row.update(_round_document_only_in_file(round_, names))
+    json_path = write_json(directory / f"{tier}-drill.json", document)
+    return csv_path, json_path
 
 
 def with_election_records(saved: Mapping[str, Any], drill: DrillResult) -> dict[str, Any]:
@@ -140,7 +181,7 @@ def _node_names_of(drill: DrillResult) -> NodeNames:
     return NO_NAMES if drill.load is None else NodeNames(drill.load.node_names)
 
 
-def _round_fields_only_in_json(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
+def _round_document_only_in_file(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
     fault = round_.fault
     return {
         "total": round_.total,
@@ -156,17 +197,11 @@ def _round_fields_only_in_json(round_: DrillRound, names: NodeNames) -> dict[str
 
 
 def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillResult:
-    """Read a drill. With the result of its ``load``, its verdict follows from that as it did when the drill ended."""
+    """Read a drill. Given the result of its ``load``, the verdict is derived again, as it was when the drill ended.
+    Without that, or if the file lacks the drill's own findings, the saved verdict is used."""
     try:
         document = read_json(path, "drill")
-        verdict = document["verification"]
-        fields = {
-            **document,
-            "rounds": [_round_fields(row, bool(document.get("rolling_restart"))) for row in document["rounds"]],
-            "verification": verification_fields(verdict) if verdict is not None else None,
-            "reasons": [{**reason, "code": reason["exit_code"]} for reason in document["reasons"]],
-        }
-        drill = from_json({**fields, "own_findings": document.get("own_findings") or (), "load": None}, DrillResult)
+        drill = from_json(_drill_fields(document), DrillResult)
     except INVALID_DOCUMENT_ERRORS as error:
         raise SkippedFileError(f"{path} is not a drill of confman-tui") from error
     if load is None or document.get("own_findings") is None:
@@ -174,29 +209,58 @@ def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillResult:
     return DrillResult(drill.rounds, load=load, own_findings=drill.own_findings, stopped=drill.stopped)
 
 
+def _drill_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    verification = document["verification"]
+    is_rolling_restart = bool(document.get("rolling_restart"))
+    return {
+        **document,
+        "rounds": [_round_fields(row, is_rolling_restart) for row in document["rounds"]],
+        "verification": None if verification is None else verification_fields(verification),
+        "reasons": [{**reason, "code": reason["exit_code"]} for reason in document["reasons"]],
+        "own_findings": document.get("own_findings") or (),
+        "load": None,
+    }
+
+
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
     fault = fault_fields(row.get("injected_fault"))
-    election = row["election"]
-    gap = row.get("without_writes_s")
-    election_gap = rounded((election or {}).get("without_writes_s"))
-    has_own_downtime = gap is not None and (is_rolling_restart or gap > (election_gap or 0.0))
-    if fault is None and row["fault"] is not None:  # up to 0.9.0
-        is_power_cut = row["fault"] == POWER_CUT
-        fault = {
-            "kind": FaultKind.KILL if is_power_cut else row["fault"],
-            "power_cut": is_power_cut,
-            "node": row["node"],
-            "at": from_iso(row["fault_at"]),
-            "by": row["fault_by"] or "",
-        }
+    if fault is None and row["fault"] is not None:
+        fault = _fault_fields_of_old_row(row)
     power_cuts_at = [fault["at"]] if fault is not None and fault["power_cut"] else []
-    return {
+    election = row["election"]
+    recovery = row.get("back")
+    fields = {
         **row,
-        **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},
         "rolling": is_rolling_restart,
-        "downtime": row.get("own_downtime", (gap, row["uncertainty_s"]) if has_own_downtime else None),
+        "downtime": row.get("own_downtime", _own_downtime_of_old_row(row, is_rolling_restart)),
         "number": row["round"],
         "fault": fault,
-        "election": election_fields(election, power_cuts_at) if election is not None else None,
-        "back": recovery_fields(back) if (back := row.get("back")) is not None else None,
+        "election": None if election is None else election_fields(election, power_cuts_at),
+        "back": None if recovery is None else recovery_fields(recovery),
     }
+    for name in ("began", "ended"):
+        if row.get(name):
+            fields[name] = from_iso(row[name])
+    return fields
+
+
+def _fault_fields_of_old_row(row: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fault of a row without ``injected_fault``, as releases up to 0.9.0 wrote it."""
+    is_power_cut = row["fault"] == POWER_CUT
+    return {
+        "kind": FaultKind.KILL if is_power_cut else row["fault"],
+        "power_cut": is_power_cut,
+        "node": row["node"],
+        "at": from_iso(row["fault_at"]),
+        "by": row["fault_by"] or "",
+    }
+
+
+def _own_downtime_of_old_row(row: Mapping[str, Any], is_rolling_restart: bool) -> tuple[float, float] | None:
+    """Return (seconds, uncertainty) for a row without ``own_downtime``; None if its downtime is its election's."""
+    downtime_s = row.get("without_writes_s")
+    election = row["election"] or {}
+    election_downtime_s = rounded(election.get("without_writes_s")) or 0.0
+    if downtime_s is not None and (is_rolling_restart or downtime_s > election_downtime_s):
+        return downtime_s, row["uncertainty_s"]
+    return None

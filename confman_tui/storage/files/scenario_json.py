@@ -1,6 +1,14 @@
-"""Converts a scenario's result to JSON (``*_document``) and back to constructor arguments (``*_fields``). Keys are the
-model's field names, but times are ISO texts and derived metrics are added. The fields of
-`ScenarioResult.outcome` are at the top level."""
+"""Converts a scenario's result to JSON and back.
+
+- A ``*_document`` function turns a part of the result into JSON values. `scenario_document` is what ``--json`` prints,
+  and `saved_scenario_document` adds what is needed to restore the result from a file.
+- A ``*_fields`` function turns such a document into the constructor's arguments, from which `from_json` builds and
+  validates the objects. It ignores unknown keys, so these functions start from the document, and replace only what
+  differs. A key that comes before ``**document`` is a default for the files of older releases.
+
+Keys are the model's field names, but times are ISO texts and derived metrics are added. The fields of
+`ScenarioResult.outcome` are at the top level. ``copied_fields(x, "a")`` is short for ``{"a": x.a}``.
+"""
 
 from __future__ import annotations
 
@@ -50,8 +58,17 @@ from confman_tui.wording.verdicts import run_note, saved_reason_of, saved_reason
 _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
 _FAILING_STATUSES = (FindingStatus.FAILED, FindingStatus.INCONCLUSIVE)
 _OUTCOME_FIELDS_ONLY_IN_FILES = (
-    *("reads_failed", "writes_failed", "file_error", "task_errors", "locustfile_exit_code", "locust_exit_code"),
-    *("errors_accepted", "shape_users", "reset_ignored", "ok_after_window", "shortfall"),
+    "reads_failed",
+    "writes_failed",
+    "file_error",
+    "task_errors",
+    "locustfile_exit_code",
+    "locust_exit_code",
+    "errors_accepted",
+    "shape_users",
+    "reset_ignored",
+    "ok_after_window",
+    "shortfall",
 )
 
 
@@ -106,7 +123,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "outages": [outage_document(outage, NodeNames(result.node_names)) for outage in result.outages],
         "unobserved": [unobserved_document(interval) for interval in result.unobserved],
         "node_times": to_json(result.node_times),
-        **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
+        **_further_metrics_document(result),
         "parts": [scenario_document(part) for part in result.parts],
     }
 
@@ -133,6 +150,11 @@ def saved_scenario_document(result: ScenarioResult) -> dict[str, Any]:
     }
 
 
+def _further_metrics_document(result: ScenarioResult) -> dict[str, Any]:
+    further = values_in(result, lambda metric: metric.is_further)
+    return {metric.name: to_json(value) for metric, value in further}
+
+
 def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the client stall, and the faults, elections, recoveries and changes of membership."""
     names = NodeNames(result.node_names)
@@ -154,13 +176,12 @@ def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
 def _request_breakdown_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the requests by operation, by a locustfile's request name, by node and by member."""
     outcome = result.outcome
+    by_name = _operations_document(result, outcome.named.items())
     return {
         "read_rps": rounded(outcome.read_rps, 3),
         "write_rps": rounded(outcome.write_rps, 3),
         "operations": _operations_document(result, outcome.operations.items()),
-        "named_requests": [
-            {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
-        ],
+        "named_requests": [{"name": name, **part} for name, part in by_name.items()],
         "by_node": [{"node": node.node, **_node_document(node, result)} for node in outcome.by_node],
         "by_member": [
             {"member": member.node or None, **_node_document(member, result)} for member in outcome.by_member
@@ -191,7 +212,14 @@ def unobserved_document(interval: Unobserved) -> dict[str, Any]:
     }
 
 
+def _unobserved_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    with_start = _with_parsed_time(document, "start")
+    with_times = _with_parsed_time(with_start, "end")
+    return {**with_times, "node": document["node"] or ""}
+
+
 def _with_iso_time(value: object, key: str) -> Any:
+    """Serialize the value, with the timestamp at ``key`` as an ISO text. `_with_parsed_time` undoes that."""
     document = to_json(value)
     if document is not None and document[key] is not None:
         document[key] = iso(document[key], "microseconds")
@@ -223,14 +251,17 @@ def verdict_and_findings_document(result: ScenarioResult | DrillResult | RunSeri
 def _operations_document(
     result: ScenarioResult, outcomes_by_name: Iterable[tuple[str, OperationOutcome]]
 ) -> dict[str, dict[str, Any]]:
-    return {
-        str(kind): {
-            "requests": part.requests,
-            "rps": rounded(result.outcome.rps_of(part), 3),
-            **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
-        }
-        for kind, part in outcomes_by_name
-    }
+    return {str(name): _operation_document(part, result) for name, part in outcomes_by_name}
+
+
+def _operation_document(part: OperationOutcome, result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the requests of one operation or name. Their histogram is stored with the others."""
+    own_fields = {name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")}
+    return {"requests": part.requests, "rps": rounded(result.outcome.rps_of(part), 3), **own_fields}
+
+
+def _operation_fields(document: Mapping[str, Any], histogram: str) -> dict[str, Any]:
+    return {**document, "ok": document["requests"] - document["failures"], "histogram": histogram}
 
 
 def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
@@ -319,11 +350,13 @@ def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
     if usage is None:
         return None
-    probe_s = usage.pace.probe_s
+    probe: float | str = "auto"
+    if usage.pace.probe_s is not None:
+        probe = rounded(usage.pace.probe_s * 1000, 3) or "off"
     return {
         "poll_ms": rounded(usage.pace.poll_s * 1000, 3),
         "poll_alert_ms": rounded(usage.pace.poll_alert_s * 1000, 3),
-        "probe": "auto" if probe_s is None else rounded(probe_s * 1000, 3) or "off",
+        "probe": probe,
         **copied_fields(usage, "polls", "probe_writes", "scrapes"),
         "alert_s": rounded(usage.alert_s),
     }
@@ -331,10 +364,16 @@ def _monitoring_document(usage: MonitoringLoad | None) -> dict[str, Any] | None:
 
 def _monitoring_fields(document: Mapping[str, Any], poll_timeout_s: float | None) -> dict[str, Any]:
     probe = document["probe"]
+    if probe == "auto":
+        probe_s = None
+    elif probe == "off":
+        probe_s = 0.0
+    else:
+        probe_s = probe / 1000
     pace = {
         "poll_s": document["poll_ms"] / 1000,
         "poll_alert_s": document["poll_alert_ms"] / 1000,
-        "probe_s": None if probe == "auto" else 0.0 if probe == "off" else probe / 1000,
+        "probe_s": probe_s,
     }
     if poll_timeout_s is not None:
         pace["poll_timeout_s"] = poll_timeout_s
@@ -345,14 +384,20 @@ def result_from(document: Mapping[str, Any]) -> ScenarioResult:
     """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
     result = _with_unknown_failures(result, document.get("findings", ()))
-    result = result if "caveat" in document else _with_caveat_of_old_note(result)
-    return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
+    # Older releases saved neither of these.
+    if "caveat" not in document:
+        result = _with_caveat_of_old_note(result)
+    if "outages" not in document:
+        result = replace(result, outages=outages_from_elections(result.elections))
+    return result
 
 
 def _with_unknown_failures(result: ScenarioResult, saved: Iterable[Mapping[str, Any]]) -> ScenarioResult:
     """Keep the saved failures that neither were recorded nor follow from the counts, such as a later version's."""
     failures = [from_json(finding, Finding) for finding in saved if finding["status"] in _FAILING_STATUSES]
-    known = {finding.check for finding in (*result.findings, *findings_of(result))} if failures else set()
+    if not failures:
+        return result
+    known = {finding.check for finding in (*result.findings, *findings_of(result))}
     unknown = [finding for finding in failures if finding.check not in known]
     return replace(result, findings=(*result.findings, *unknown))
 
@@ -378,11 +423,11 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "read_histogram": histograms.get("reads", ""),
         "write_histogram": histograms.get("writes", ""),
         "operations": {
-            kind: {**part, "ok": part["requests"] - part["failures"], "histogram": histograms.get(kind, "")}
+            kind: _operation_fields(part, histograms.get(kind, ""))
             for kind, part in document.get("operations", {}).items()
         },
         "named": {
-            part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": next(named_histograms, "")}
+            part["name"]: _operation_fields(part, next(named_histograms, ""))
             for part in document.get("named_requests", ())
         },
         "server_replies": [_reply_fields(reply) for reply in document.get("server_replies", ())],
@@ -398,17 +443,25 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "invalid": document.get("invalid") or "",
         "files": (),
     }
-    for last in document.get("repeats", ())[-1:]:  # the document itself has the worst stall of all
-        outcome |= {name: last[name] for name in ("client_stall_s", "stalled_users") if name in last}
+    # The outcome is that of the last repeat, but the document's top level has the worst stall of all repeats.
+    for last_repeat in document.get("repeats", ())[-1:]:
+        for name in ("client_stall_s", "stalled_users"):
+            if name in last_repeat:
+                outcome[name] = last_repeat[name]
     return outcome
 
 
 def _causes_of_old_error_texts(texts: Iterable[str]) -> dict[str, Cause]:
     """Return each error text's cause, which releases up to 0.6.0 saved only as the beginning of the text."""
-    by_text = {text: cause for cause, text in SAVED_CAUSE_TEXT.items()}
-    causes = {text: by_text.get(text.partition(": ")[0]) for text in texts}
-    causes |= {text: Cause.ERROR_STATUS for text in texts if re.match(r"\d{3} from ", text)}
-    return {text: cause for text, cause in causes.items() if cause is not None}
+    cause_by_beginning = {beginning: cause for cause, beginning in SAVED_CAUSE_TEXT.items()}
+    causes = {}
+    for text in texts:
+        beginning, _, _ = text.partition(": ")
+        if re.match(r"\d{3} from ", text):
+            causes[text] = Cause.ERROR_STATUS
+        elif beginning in cause_by_beginning:
+            causes[text] = cause_by_beginning[beginning]
+    return causes
 
 
 def _with_caveat_of_old_note(result: ScenarioResult) -> ScenarioResult:
@@ -438,10 +491,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             {**_with_parsed_time(outage, "start"), "fault": fault_fields(outage.get("fault"))}
             for outage in document.get("outages", ())
         ],
-        "unobserved": [
-            {**_with_parsed_time(_with_parsed_time(interval, "start"), "end"), "node": interval["node"] or ""}
-            for interval in document.get("unobserved", ())
-        ],
+        "unobserved": [_unobserved_fields(interval) for interval in document.get("unobserved", ())],
         "generator_bound": _with_parsed_time(document.get("generator_bound"), "since"),
         "membership_changes": [_with_parsed_time(fact, "at") for fact in document.get("membership_changes", ())],
         "returns": [recovery_fields(returned) for returned in document.get("returns", ())],
@@ -458,15 +508,19 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _recorded_findings_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Up to 0.9.0, only ``findings`` and ``troubles`` were saved, which follow from the recorded findings."""
-    if (recorded := document.get("recorded_findings")) is None:
+    """Return the fields that ``recorded_findings`` replaces. The document's ``findings`` and ``troubles`` are derived
+    from the recorded ones, but releases up to 0.9.0 saved only those two."""
+    recorded = document.get("recorded_findings")
+    if recorded is None:
         return {}
-    has_troubles = any(not finding["check"] for finding in recorded)
-    return {"findings": recorded, "troubles": ()} if has_troubles else {"findings": recorded}
+    includes_troubles = any(not finding["check"] for finding in recorded)
+    if includes_troubles:
+        return {"findings": recorded, "troubles": ()}
+    return {"findings": recorded}
 
 
 def _read_role_in_early_version(document: Mapping[str, Any]) -> ReadRole | None:
-    """Up to 0.9.0, only the leader at the run's end was saved."""
+    """Infer whether the leader or followers were read. Up to 0.9.0, only the leader at the run's end was saved."""
     if document["elections"] or document.get("by_member"):
         return None
     nodes_read = [node["node"] for node in document.get("by_node", ()) if node["reads"]]
@@ -484,9 +538,14 @@ def metrics_document(metrics: NodeMetrics) -> dict[str, Any]:
     """Serialize a node's metrics. Durations are in ms, and None for operations that never occurred."""
     activity = metrics.activity
     document = {"node": metrics.node, **to_json(activity)}
-    for name in (item.name for item in fields(activity)):
-        if isinstance(durations := getattr(activity, name), Durations):
-            document[name] = {**document[name], "mean_ms": rounded(durations.mean_ms, 3)} if durations.count else None
+    for field in fields(activity):
+        durations = getattr(activity, field.name)
+        if not isinstance(durations, Durations):
+            continue
+        if durations.count:
+            document[field.name] = {**document[field.name], "mean_ms": rounded(durations.mean_ms, 3)}
+        else:
+            document[field.name] = None
     return {**document, "since": iso(activity.since, "microseconds"), "until": iso(activity.until, "microseconds")}
 
 

@@ -1,5 +1,9 @@
 """Writes ``{tier}-{scenario}_timeline.csv``: a row per second with load metrics, cluster state and marks (short texts
-about incidents such as faults). Open-loop columns are empty in a closed-loop run."""
+about incidents such as faults). Open-loop columns are empty in a closed-loop run.
+
+A value that each node has gets a column for each, named with the node: ``state NODE``, ``cpu NODE``. A column that
+was released keeps its position, so new ones come last.
+"""
 
 from __future__ import annotations
 
@@ -26,22 +30,53 @@ from confman_tui.storage.files.output_folder import os_error_text
 
 _COLUMNS_BEFORE_FAILURE_COUNTS = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")
 _COLUMNS_AFTER_FAILURE_COUNTS = (
-    *("p50_us", "p95_us", "p99_us", "max_us", "leader", "term", "without_writes", "marks"),
-    *("in_flight", "oldest_in_flight_s", "engine_cpu", "hub_lag_ms"),
+    "p50_us",
+    "p95_us",
+    "p99_us",
+    "max_us",
+    "leader",
+    "term",
+    "without_writes",
+    "marks",
+    "in_flight",
+    "oldest_in_flight_s",
+    "engine_cpu",
+    "hub_lag_ms",
 )
 _OPEN_LOOP_COLUMNS = (
-    *("rate", "uncorrected_p50_us", "uncorrected_p99_us", "uncorrected_max_us", "not_started", "schedule_lag_ms"),
+    "rate",
+    "uncorrected_p50_us",
+    "uncorrected_p99_us",
+    "uncorrected_max_us",
+    "not_started",
+    "schedule_lag_ms",
 )
 _GENERATOR_COLUMNS = (
-    *("engine_wait", "machine_cpu", "program_cpu", "worker_cpu_max", "worker_wait_max"),
-    *("conductor_lag_ms", "screen_lag_ms"),
+    "engine_wait",
+    "machine_cpu",
+    "program_cpu",
+    "worker_cpu_max",
+    "worker_wait_max",
+    "conductor_lag_ms",
+    "screen_lag_ms",
 )
 """The load generator's CPU use and lags. A cell is empty if its value is unknown."""
 
 _RELEASED_NODE_COLUMNS = (
-    *("cpu", "heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms"),
-    *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
-    *("heartbeat_p99_ms", "flush_p99_ms", "memory_bytes", "disk_bytes"),
+    "cpu",
+    "heartbeat_ms",
+    "heartbeat_max_ms",
+    "flush_ms",
+    "flush_max_ms",
+    "to_candidate",
+    "to_leader",
+    "to_follower",
+    "pre_votes",
+    "log_cut_bytes",
+    "heartbeat_p99_ms",
+    "flush_p99_ms",
+    "memory_bytes",
+    "disk_bytes",
 )
 """The columns of `NODE_METRICS` that have a released position; any others come last."""
 _TIMING_SUFFIXES = ("_ms", "_max_ms", "_p99_ms")
@@ -50,29 +85,39 @@ filled in only in the second after a scrape (normally every 5 s)."""
 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
-    causes = [f"failed_{cause}" for cause in Cause if cause not in NOT_THE_CLUSTERS_CAUSES]
-    declared = [
-        metric.column + suffix
-        for metric in NODE_METRICS
-        if metric.column
-        for suffix in (_TIMING_SUFFIXES if metric.source is MetricSource.TIMING else ("",))
-    ]
+    columns = list(_COLUMNS_BEFORE_FAILURE_COUNTS)
+    columns += [f"failed_{cause}" for cause in Cause if cause not in NOT_THE_CLUSTERS_CAUSES]
+    columns += _COLUMNS_AFTER_FAILURE_COUNTS
+    columns += _OPEN_LOOP_COLUMNS
+    columns += _for_each_node(("state", "sent"), nodes)
+    columns += _GENERATOR_COLUMNS
+    columns += _for_each_node(_RELEASED_NODE_COLUMNS, nodes)
+    # last, so that the columns before them keep their released positions
+    columns += [f"failed_{cause}" for cause in Cause if cause in NOT_THE_CLUSTERS_CAUSES]
+    newer_metrics = [name for name in _node_metric_columns() if name not in _RELEASED_NODE_COLUMNS]
+    columns += _for_each_node(newer_metrics, nodes)
+    return columns
 
-    def for_each_node(*names: str) -> list[str]:
-        return [f"{name} {node_display_name(node)}" for name in names for node in nodes]
 
-    return [
-        *_COLUMNS_BEFORE_FAILURE_COUNTS,
-        *causes,
-        *_COLUMNS_AFTER_FAILURE_COUNTS,
-        *_OPEN_LOOP_COLUMNS,
-        *for_each_node("state", "sent"),
-        *_GENERATOR_COLUMNS,
-        *for_each_node(*_RELEASED_NODE_COLUMNS),
-        # last, so that the columns before them keep their released positions
-        *(f"failed_{cause}" for cause in Cause if cause in NOT_THE_CLUSTERS_CAUSES),
-        *for_each_node(*(name for name in declared if name not in _RELEASED_NODE_COLUMNS)),
-    ]
+def _node_metric_columns() -> Iterator[str]:
+    for metric in NODE_METRICS:
+        if not metric.column:
+            continue
+        if metric.source is MetricSource.TIMING:
+            for suffix in _TIMING_SUFFIXES:
+                yield metric.column + suffix
+        else:
+            yield metric.column
+
+
+def _for_each_node(names: Sequence[str], nodes: Sequence[str]) -> Iterator[str]:
+    for name in names:
+        for node in nodes:
+            yield _node_column(name, node)
+
+
+def _node_column(name: str, node: str) -> str:
+    return f"{name} {node_display_name(node)}"
 
 
 class TimelineWriter:
@@ -112,7 +157,6 @@ class TimelineWriter:
             "reads_ok": sample.reads_ok,
             "writes_ok": sample.writes_ok,
             "warmup": int(sample.warmup),
-            **{f"failed_{cause}": sample.failed.get(cause, 0) for cause in Cause},
             "p50_us": sample.p50_us,
             "p95_us": sample.p95_us,
             "p99_us": sample.p99_us,
@@ -123,21 +167,31 @@ class TimelineWriter:
             "oldest_in_flight_s": f"{sample.oldest_in_flight_s:.3f}",
             "engine_cpu": f"{sample.engine_cpu:.3f}",
             "hub_lag_ms": f"{sample.hub_lag_s * 1000:.2f}",
-            **{f"sent {node_display_name(node)}": sample.per_node.get(node, 0) for node in self._nodes},
-            **_open_loop_cells(sample),
         }
+        for cause in Cause:
+            cells[f"failed_{cause}"] = sample.failed.get(cause, 0)
+        cells.update(_open_loop_cells(sample))
+
         if view is not None:
-            states = {f"state {node_display_name(node.node)}": _state_cell(node.state) for node in view.nodes}
-            cells.update(states, leader=view.leader, term=view.term)
+            cells["leader"] = view.leader
+            cells["term"] = view.term
+            for node_view in view.nodes:
+                cells[_node_column("state", node_view.node)] = _state_cell(node_view.state)
+
         gauges = gauges_of(sample, generator)
-        cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR_COLUMNS})
+        for name in _GENERATOR_COLUMNS:
+            cells[name] = _format_gauge(name, gauges[name])
+
         for node in self._nodes:
+            cells[_node_column("sent", node)] = sample.per_node.get(node, 0)
             readings = NodeReadings(
                 activity=metrics.get(node) if metrics else None,
                 usage=next((used for used in usage if used.node == node), None),
                 cpu=None if generator is None else generator.node_cpu.get(node),
             )
-            cells.update({f"{name} {node_display_name(node)}": value for name, value in _node_cells(readings)})
+            for name, value in _node_cells(readings):
+                cells[_node_column(name, node)] = value
+
         self._write([cells.get(name) for name in self._columns])
 
     def _write(self, row: Sequence[object]) -> None:
@@ -154,7 +208,8 @@ class TimelineWriter:
         self.discard()
 
     def discard(self) -> None:
-        stream, self._stream = self._stream, None
+        stream = self._stream
+        self._stream = None
         with contextlib.suppress(OSError):
             if stream is not None:
                 stream.close()
@@ -178,18 +233,24 @@ class TimelineWriter:
 
 
 def _node_cells(readings: NodeReadings) -> Iterator[tuple[str, object]]:
+    """Yield the column (without the node's name) and the cell of each of a node's metrics that has a value."""
     for metric in NODE_METRICS:
         value = readings.of(metric) if metric.column else None
+        if value is None:
+            continue
         if isinstance(value, Durations):
             if value.mean_ms is not None:
-                yield f"{metric.column}_ms", f"{value.mean_ms:.2f}"
-                yield f"{metric.column}_{'max' if value.p99_ms is None else 'p99'}_ms", f"{value.peak_ms:.2f}"
-        elif value is not None:
-            yield metric.column, f"{value:.3f}" if metric.source is MetricSource.CPU else value
+                peak_suffix = "_max_ms" if value.p99_ms is None else "_p99_ms"
+                yield metric.column + "_ms", f"{value.mean_ms:.2f}"
+                yield metric.column + peak_suffix, f"{value.peak_ms:.2f}"
+        elif metric.source is MetricSource.CPU:
+            yield metric.column, f"{value:.3f}"
+        else:
+            yield metric.column, value
 
 
 def _state_cell(state: NodeState) -> str:
-    """Keep to the values that the column has always had."""
+    """Return the state as one of the column's released values, which don't include `NodeState.SERVER_ERROR`."""
     return NodeState.WRONG if state is NodeState.SERVER_ERROR else state
 
 
@@ -207,14 +268,19 @@ def _open_loop_cells(sample: SecondSample) -> dict[str, object]:
 
 
 def _format_gauge(name: str, value: float | None) -> str | None:
-    return None if value is None else f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
+    if value is None:
+        return None
+    return f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
 
 
 def downtime_mark(window: WriteWindow) -> str:
     """Return the text for the ``marks`` column, such as ``1.20 s without writes (± 0.05 s)``."""
     length = window.seconds
     text = "still without writes" if length is None else f"{length:.2f} s without writes"
-    return f"{text} (± {window.uncertainty_s:.2f} s{', from the last good poll' if window.from_poll else ''})"
+    precision = f"± {window.uncertainty_s:.2f} s"
+    if window.from_poll:
+        precision += ", from the last good poll"
+    return f"{text} ({precision})"
 
 
 def election_mark(election: Election) -> str:

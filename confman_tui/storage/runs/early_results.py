@@ -1,10 +1,17 @@
-"""Migrates results of version 0.1.0, which saved only the latest run of each scenario, into run folders."""
+"""Migrates results of version 0.1.0, which saved only the latest run of each scenario, into run folders.
+
+0.1.0 wrote a result's files directly into the output folder, all with names that begin alike, such as
+``small-write-10u_summary.json``. Today each run has a folder under ``runs/``, with a `Manifest` that describes it. So
+we derive a manifest from the result's JSON, and copy the files into a new folder.
+"""
 
 from __future__ import annotations
 
 import glob
 import shutil
 from collections.abc import Iterator
+from contextlib import contextmanager
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -57,29 +64,40 @@ def migrate_early_results(output_dir: Path) -> Iterator[str]:
 
 def _migrate_file(path: Path) -> None:
     document = read_json(path, "result")
+    result = None
     if path.name.endswith(_SERIES_FILE_SUFFIXES):
-        series, result = read_series(path), None
-        manifest, stem = _series_manifest(series), path.name.removesuffix(".json").removesuffix(f"_{series.kind}")
+        series = read_series(path)
+        manifest = _series_manifest(series)
+        stem = path.name.removesuffix(".json").removesuffix(f"_{series.kind}")
     else:
         result, _ = read_summary(path)
-        manifest, stem = _run_manifest(result), f"{result.tier}-{result.name}"
+        manifest = _run_manifest(result)
+        stem = f"{result.tier}-{result.name}"
     manifest = msgspec.structs.replace(manifest, **_environment_fields(document))
+
     folder = path.parent / RUNS_FOLDER / manifest.id
-    partial = folder.with_name(f".{folder.name}")
     if not folder.exists():
-        shutil.rmtree(partial, ignore_errors=True)
-        partial.mkdir(parents=True)
-        try:
+        with _new_folder(folder) as partial:
             for file in path.parent.glob(f"{glob.escape(stem)}[-_.]*"):
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind is RunKind.DRILL:
-                ended = _migrate_drill(partial / f"{stem}.json", result)
-                manifest = msgspec.structs.replace(manifest, metrics=with_verdict_of(manifest.metrics, ended))
+                drill = _migrate_drill(partial / f"{stem}.json", result)
+                manifest = msgspec.structs.replace(manifest, metrics=with_verdict_of(manifest.metrics, drill))
             write_manifest(partial, manifest)
-            partial.rename(folder)
-        finally:
-            shutil.rmtree(partial, ignore_errors=True)
     write_json(path, {**document, _RUN_ID_FIELD: folder.name})
+
+
+@contextmanager
+def _new_folder(folder: Path) -> Iterator[Path]:
+    """Yield a hidden folder to fill, and then rename it to ``folder``. After an error, nothing is left of it."""
+    partial = folder.with_name(f".{folder.name}")
+    shutil.rmtree(partial, ignore_errors=True)
+    partial.mkdir(parents=True)
+    try:
+        yield partial
+        partial.rename(folder)
+    finally:
+        shutil.rmtree(partial, ignore_errors=True)
 
 
 def _run_manifest(result: ScenarioResult) -> Manifest:
@@ -101,16 +119,23 @@ def _run_manifest(result: ScenarioResult) -> Manifest:
 
 
 def _series_manifest(series: RunSeries) -> Manifest:
-    runs = [run for result in series.results for run in repetitions_of(result)]
-    started, ended = min(run.started for run in runs), max(run.started + run.duration_s for run in runs)
-    sweep = series.kind is SeriesKind.ENTRIES
-    name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
+    runs = list(chain.from_iterable(map(repetitions_of, series.results)))
+    started = min(run.started for run in runs)
+    ended = max(run.started + run.duration_s for run in runs)
+    if series.kind is SeriesKind.ENTRIES:
+        kind = RunKind.SWEEP
+        of_scenario = ""
+        name = "sweep"
+    else:
+        kind = RunKind.SERIES
+        of_scenario = series.scenarios[0]
+        name = f"{of_scenario}-{series.kind}"
     return Manifest(
         id=id_for(started, name, series.tier),
-        kind=RunKind.SWEEP if sweep else RunKind.SERIES,
+        kind=kind,
         started=started,
         scenario=name,
-        of_scenario="" if sweep else series.scenarios[0],
+        of_scenario=of_scenario,
         tier=series.tier,
         complete=True,
         ended=ended,
@@ -121,14 +146,16 @@ def _series_manifest(series: RunSeries) -> Manifest:
 
 
 def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillResult:
+    """Add to a drill's file what `read_drill` needs, and read it. Each round's election is in the load's result."""
     document = read_json(path, "drill")
+    after_faults = [election for election in load_result.elections if election.fault is not None]
     for row in document["rounds"]:
-        found = [
-            one for one in load_result.elections if one.fault is not None and one.term_before == row["term_before"]
-        ]
-        at = found[0].origin if found else load_result.outcome.started
-        row |= {"total": len(document["rounds"]), "fault_at": iso(at, "microseconds"), "fault_by": DRILL_NAME}
-        row["election"] = election_document(found[0]) if found else None
+        election = next((election for election in after_faults if election.term_before == row["term_before"]), None)
+        fault_at = load_result.outcome.started if election is None else election.origin
+        row["total"] = len(document["rounds"])
+        row["fault_at"] = iso(fault_at, "microseconds")
+        row["fault_by"] = DRILL_NAME
+        row["election"] = None if election is None else election_document(election)
     code = document["exit_code"]
     document["reasons"] = [{"exit_code": code, "text": document["verdict"]}] if code else []
     write_json(path, document)
@@ -136,8 +163,11 @@ def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillResult:
 
 
 def _environment_fields(document: dict[str, Any]) -> dict[str, Any]:
-    settings, versions = document["settings"], document["versions"]
-    demo, poll_s = settings["demo"], settings["poll_s"]
+    """Return the manifest's fields on the settings, the machine and the cluster."""
+    settings = document["settings"]
+    versions = document["versions"]
+    demo = settings["demo"]
+    poll_s = settings["poll_s"]
     return {
         "workers": settings["workers"] + settings["expect_workers"],
         "watch": MonitoringInfo(poll_s=poll_s, alert_s=poll_s, probe_s=settings["probe_s"]),
