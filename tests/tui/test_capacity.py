@@ -1,5 +1,7 @@
 """The capacity search in the dashboard."""
 
+import re
+
 import pytest
 from textual.widgets import Input
 
@@ -75,7 +77,8 @@ async def test_the_dashboard_draws_each_trial_and_the_limit_while_the_search_run
         rows = [line[region.x : region.right] for line in board.lines()[region.y : region.bottom]]
         drawn = "\n".join(rows)
         assert (drawn.count("•"), drawn.count("×")) == (2, 1)
-        assert drawn.index("×") < drawn.index("limit") < drawn.rindex("•")
+        limit_line = re.search("[⠁-⣿]{20}", drawn)
+        assert drawn.index("×") < limit_line.start() < drawn.rindex("•")
         assert "trial 4: 141" in drawn
 
         await board.press("t")

@@ -8,6 +8,8 @@ from confman_tui.results.model import RunSeries
 
 _ROOM_FOR_LABEL = 1.2
 """The axis reaches this far beyond the highest rate, for the running trial's label."""
+_MAX_LINEAR_LIMITS = 3
+"""In a few rows, only a linear axis tells the points near the limit apart. An overload needs a logarithmic one."""
 
 
 def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Graph:
@@ -33,10 +35,14 @@ def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Grap
     rates = [trial.rate for trial in capacity.trials] + [capacity.next_rate or 0]
     x = Axis(0.0, max(*rates, 1) * _ROOM_FOR_LABEL, unit=AxisUnit.PER_SECOND)
     limit_ms = limit_us / 1000
-    y = Axis.log_covering([limit_ms, *(latency_ms for _, latency_ms in sustained + failed)])
+    latencies_ms = [limit_ms, *(latency_ms for _, latency_ms in sustained + failed)]
+    if max(latencies_ms) > _MAX_LINEAR_LIMITS * limit_ms:
+        y = Axis.log_covering(latencies_ms)
+    else:
+        y = Axis.up_to(max(latencies_ms), unit=AxisUnit.MILLISECONDS)
     lines = (
-        Line("warn", capacity.objective, [(0.0, limit_ms), (x.high, limit_ms)], short_name="limit"),
+        Line("warn", f"limit: {capacity.objective}", [(0.0, limit_ms), (x.high, limit_ms)], short_name="limit"),
         Line("ok", "sustained", sorted(sustained), "dots"),
         Line("alarm", "not sustained", sorted(failed), "crosses"),
     )
-    return Graph(f"Latency by offered {capacity.unit}", "Milliseconds (logarithmic).", x, y, lines, tuple(marks))
+    return Graph(f"Latency by offered {capacity.unit}", "Milliseconds.", x, y, lines, tuple(marks))
