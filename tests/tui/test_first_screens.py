@@ -72,10 +72,10 @@ async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_
         await board.emit(replace(story.configuration(), unsupported=NOT_ON_CONFMAN))
         await board.press("question_mark")
         await board.drawn()
-        box = board.app.screen.query_one("#help-keys").region
-        title, *first = (line[box.x : box.right] for line in board.lines()[box.y : box.y + 15])
-        assert title.startswith("Start here")
-        assert [line.split()[0] for line in first] == [*"aC2kWrs", "enter", *"zeuhoq"]
+        title, *first = (line.strip("│ ▁▂▃▄▅▆▇") for line in board.lines()[1:-1])
+        assert title == "Start here"
+        assert [line.split()[0] for line in first if line] == [*"aC2suzkWre", "tab", "enter", *"tFhoq"]
+        assert "d manual and glossary" in board.lines()[-1]
         keys = str(board.app.screen.query_one("#help-keys").content)
         assert "write-stress-10u" in keys
         assert not any(name in keys for name in NOT_ON_CONFMAN)

@@ -38,7 +38,7 @@ from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.fault import FaultDialog
 from confman_tui.tui.screens.forms import DrillDialog, OverridesDialog
-from confman_tui.tui.screens.help import HelpDialog
+from confman_tui.tui.screens.help import HelpDialog, first_steps_of
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.state.event_log import Topic
 from confman_tui.tui.textual_hacks import CellsUpdate
@@ -520,13 +520,15 @@ async def test_x_removes_announced_leftovers(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_help_names_every_key(tmp_path):
+async def test_help_names_every_key_once(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.press("question_mark")
         assert isinstance(board.app.screen, HelpDialog)
         shown = str(board.app.screen.query_one("#help-keys").render())
+        first_steps = dict(first_steps_of(board.app.state))
         for action in ACTIONS:
-            assert action.help in " ".join(shown.split())
+            assert (action.help in " ".join(shown.split())) == (action.id not in first_steps)
+        assert all(text in board.text() for text in first_steps.values())
         await board.press("q")
         assert board.at_home()
 
@@ -584,7 +586,7 @@ async def test_keys_and_rows_are_clicked(tmp_path):
         place = board.lines()[-1].index("? help")
         await board.pilot.hover(keys, offset=(place, 0))
         await board.pilot.pause()
-        assert "Keys, glyphs" in str(keys.tooltip)
+        assert "The keys" in str(keys.tooltip)
         await board.pilot.click(keys, offset=(place, 0))
         await board.pilot.pause()
         assert isinstance(board.app.screen, HelpDialog)

@@ -137,7 +137,7 @@ ACTIONS: tuple[Action, ...] = (
         "theme", "w", "theme", "Choose a theme, dark or light; it is remembered", rank=19, textual_action="change_theme"
     ),
     Action("palette", "o", "commands", "All commands, by name", "Program", rank=6, textual_action="command_palette"),
-    Action("help", "question_mark", "help", "Keys, glyphs and what the metrics mean", "Program", rank=0),
+    Action("help", "question_mark", "help", "The keys, and the way to the manual", "Program", rank=0),
     Action("quit", "q", "quit", "Stop, clean up and quit; twice: quit at once", "Program", rank=0),
 )
 
