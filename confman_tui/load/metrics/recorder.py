@@ -37,6 +37,8 @@ from confman_tui.settings.workload import READ_KINDS
 _KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
 _TIMEOUT_CAUSES = (Cause.TIMEOUT, Cause.NOT_REPLICATED)
 """The client's timeout, and the server's own."""
+_CAUSES_UNRELATED_TO_ELECTIONS = LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES
+"""The request never left this machine, or was refused for a reason of the client's own."""
 _SLICE_MASKS = tuple(-1 << max(0, bits - 6) for bits in range(64))
 """By a latency's length in bits, the mask of the six significant bits that a slice counts: 32 values per doubling."""
 
@@ -57,6 +59,7 @@ class UsersState(Protocol):
 
 
 def _waiting_by_node(users: UsersState, at: float) -> dict[str, float]:
+    """Return the age of each node's oldest open request, if that has reached `MIN_WAITING_S`."""
     waiting: dict[str, float] = {}
     for user, started in users.in_flight.items():  # the oldest first
         if at - started < MIN_WAITING_S:
@@ -79,12 +82,15 @@ class Recorder:
         self._clock = clock
         self._slice = SliceCounts(start_ms=0)
         self._slice_ends = 0.0
+        """When the current slice ends; the first request after that begins the next."""
         self._slice_ends_ms = 0
         """The same time, since the run's start."""
         self._ok_by_slice = defaultdict[_Group, Counter[int]](Counter)
+        """This second's `OperationCounts.ok_by_slice`."""
         self._recent = defaultdict[_Group, list[int]](list)
         """The latencies in µs of the successful requests that their slice does not count yet."""
         self._latencies = defaultdict[_Group, Counter[int]](Counter)
+        """How many of this second's other successes took each number of µs."""
         self._replies = ReplyCollector()
         self._client_errors = ReplyCollector()
         self._reads_ok = 0
@@ -99,8 +105,11 @@ class Recorder:
     @property
     def pending_requests(self) -> int:
         """The number of requests counted so far in the current second."""
-        own = sum(part.requests for part in self._second.slices) + sum(map(len, self._recent.values()))
-        return own if self._of_warmup is None else own + self._of_warmup.pending_requests
+        requests = sum(part.requests for part in self._second.slices)
+        requests += sum(len(latencies) for latencies in self._recent.values())
+        if self._of_warmup is not None:
+            requests += self._of_warmup.pending_requests
+        return requests
 
     def on_request(
         self,
@@ -135,13 +144,13 @@ class Recorder:
                 second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
         if exception is not None:
             self._count_failure(group, exception, response_time, late_us or 0, at)
-        elif response_time is None:
+        elif response_time is None:  # only a locustfile reports that
             self._count_successes(group, 1)
             for counts in self._counts_of(group):
                 counts.untimed += 1
-        elif late_us is None:
+        elif late_us is None:  # closed loop
             self._recent[group].append(int(response_time * 1000))
-        else:
+        else:  # open loop
             took_us = int(response_time * 1000)
             second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
             self._recent[group].append(took_us + late_us)
@@ -151,9 +160,11 @@ class Recorder:
         node, request_type, member, label = group
         second = self._second
         kind = _KIND_BY_REQUEST_TYPE[request_type]
-        counts = [second.by_node.setdefault(node, {}).setdefault(kind, OperationCounts())]
+        of_node = second.by_node.setdefault(node, {})
+        counts = [of_node.setdefault(kind, OperationCounts())]
         if member is not None:
-            counts.append(second.by_member.setdefault(member, {}).setdefault(kind, OperationCounts()))
+            of_member = second.by_member.setdefault(member, {})
+            counts.append(of_member.setdefault(kind, OperationCounts()))
         if label is not None:
             counts.append(second.named.setdefault(label, OperationCounts()))
         return counts
@@ -164,36 +175,39 @@ class Recorder:
         second = self._second
         kind = _KIND_BY_REQUEST_TYPE[request_type]
         took_us = int((took_ms or 0) * 1000)
-        waited_ms = min(max(took_us + late_us, 0) // 1000, MAX_NUMBER)
+        waited_us = max(took_us + late_us, 0)
+        waited_ms = min(waited_us // 1000, MAX_NUMBER)
+
+        # By node, member and label.
         has_timed_out = failure.cause in _TIMEOUT_CAUSES
         for counts in self._counts_of(group):
             counts.failed += 1
             if has_timed_out:
                 add_counts(counts.timeouts, {waited_ms * 1000: 1})
-        second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
+
+        # In the slice.
         add_counts(self._slice.failed, {failure.cause: 1})
         if took_ms is not None:
             self._slice.note_failed_wait(failure.cause, waited_ms)
-        # a request that never left this machine says nothing about an election
-        if kind in READ_KINDS and failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES:
-            self._reads_failed += 1
+
+        # In the whole second.
+        second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
-        if failure.reply is not None:
-            self._replies.add(ServerReply(failure.cause, *failure.reply, count=1, first_at=at, last_at=at))
-        else:
-            self._client_errors.add(
-                ServerReply(
-                    failure.cause,
-                    failure.node or node,
-                    status=None,
-                    text=failure.detail,
-                    count=1,
-                    first_at=at,
-                    last_at=at,
-                )
-            )
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
+        if kind in READ_KINDS and failure.cause not in _CAUSES_UNRELATED_TO_ELECTIONS:
+            self._reads_failed += 1
+        self._collect_error_message(failure, node, at)
+
+    def _collect_error_message(self, failure: RequestFailure, node: str, at: float) -> None:
+        """Keep the server's error response or, without one, the client's own error."""
+        if failure.reply is not None:
+            self._replies.add(ServerReply(failure.cause, *failure.reply, count=1, first_at=at, last_at=at))
+            return
+        client_error = ServerReply(
+            failure.cause, failure.node or node, status=None, text=failure.detail, count=1, first_at=at, last_at=at
+        )
+        self._client_errors.add(client_error)
 
     def _count_successes(self, group: _Group, count: int) -> None:
         _node, request_type, _member, _label = group
@@ -209,6 +223,7 @@ class Recorder:
             self._slice.writes_ok += count
 
     def _count_recent(self) -> None:
+        """Move the latencies in `_recent` into the current slice and second."""
         for group, latencies in self._recent.items():
             self._count_successes(group, len(latencies))
             self._latencies[group].update(latencies)
@@ -220,6 +235,8 @@ class Recorder:
         self._recent.clear()
 
     def _begin_slice(self, at: float) -> None:
+        """Begin the slice that holds this time. Slices lie on the clock's tenths of a second, so that those of several
+        processes match; a second's first slice may therefore start before that second."""
         self._count_recent()
         number = int(at * SLICES_PER_S)
         self._slice_ends = (number + 1) / SLICES_PER_S
@@ -234,13 +251,15 @@ class Recorder:
             self._of_warmup.mark_reads(at)
         self._count_recent()
         if self._reads_ok or self._reads_failed:
-            begin_ms, end_ms = (
-                max(0, round((edge - self.second_start) * 1000)) for edge in (self._reads_marked_at, at)
-            )
+            begin_ms = self._ms_into_second(self._reads_marked_at)
+            end_ms = self._ms_into_second(at)
             self._second.read_marks += (begin_ms, end_ms, self._reads_ok, self._reads_failed)
         self._reads_marked_at = at
         self._reads_ok = 0
         self._reads_failed = 0
+
+    def _ms_into_second(self, at: float) -> int:
+        return max(0, round((at - self.second_start) * 1000))
 
     def end_window(self, at: float) -> None:
         """Note that the load was told to stop at this time. Only the first call counts."""
@@ -270,6 +289,7 @@ class Recorder:
         )
 
     def _take_requests(self, at: float) -> SecondCounts:
+        """Return the current second with its requests, and begin the next."""
         self.mark_reads(at)
         for group, latencies in self._latencies.items():
             for counts in self._counts_of(group):
@@ -279,11 +299,12 @@ class Recorder:
             for counts in self._counts_of(group):
                 add_counts(counts.ok_by_slice, by_slice)
         self._ok_by_slice.clear()
+
         second = self._second
         second.end = at
         self._second = SecondCounts(start=at, end=at)
         self._slice_ends = 0.0  # the next request begins a slice of the new second
-        if len(second.slices) > MAX_SLICES:
+        if len(second.slices) > MAX_SLICES:  # this process was blocked, and a master would refuse so many
             second.slices = []
         second.server_replies = self._replies.replies
         self._replies = ReplyCollector()
@@ -295,20 +316,28 @@ class Recorder:
         """Return the counts of the current second, which ends at ``at``, and begin the next. ``hub_lag_s`` is the max
         lag of gevent's event loop."""
         second = self._take_requests(at)
-        if self._of_warmup is not None and (of_warmup := self._of_warmup._take_requests(at)).requests:
-            second.of_warmup = of_warmup
+        if self._of_warmup is not None:
+            of_warmup = self._of_warmup._take_requests(at)
+            if of_warmup.requests:
+                second.of_warmup = of_warmup
+
         second.stopped_at = self.stopped_at
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = oldest_s(context.in_flight, at)
         second.waiting_by_node = _waiting_by_node(context, at)
-        second.client_stall_s, second.stalled, second.still_stalled = context.stalls.close_interval(at)
+        stalls = context.stalls.close_interval(at)
+        second.client_stall_s = stalls.longest_s
+        second.stalled = stalls.stalled_users
+        second.still_stalled = stalls.ongoing
         second.hub_lag_s = hub_lag_s
+
         schedule = context.schedule
         if schedule is not None:
             second.rate = schedule.rate
             second.not_started = schedule.not_started(at)
             second.schedule_lag_s = schedule.pop_max_lag_s(at)
-            if self._window.is_warming_up_at(second.start) and not self._window.is_warming_up_at(at):
+            ends_warmup = self._window.is_warming_up_at(second.start) and not self._window.is_warming_up_at(at)
+            if ends_warmup:
                 schedule.drop_due_before(self._window.start)
         return second

@@ -1,4 +1,15 @@
-"""Turns a run's per-second counts into samples, and adds them up to the run's outcome."""
+"""Turns a run's per-second counts into samples, and adds them up to the run's outcome.
+
+A run's first seconds, its *opening*, are summed apart from the rest, so that the two can be compared. With a warm-up,
+the opening is the warm-up, and the outcome has only the rest. Without one, the opening is the first `OPENING_S`
+seconds, and the outcome has both.
+
+A second counts the requests that ended in it, but a request belongs to the warm-up if it began there. So one second can
+hold both kinds: `SecondCounts.of_warmup` has the warm-up's, and all other fields the measured ones.
+
+Example: the warm-up lasts 2 s. A request is sent at 1.9 s and ends at 2.1 s. It is in the third sample, but not in the
+outcome, which only notes it as `RunOutcome.ok_from_warmup`.
+"""
 
 from __future__ import annotations
 
@@ -47,6 +58,7 @@ class RunTotals:
         """The requests that ended in the warm-up or, without a warm-up, in the first `OPENING_S` seconds."""
         self._after_opening = RequestSums()
         self._members = RequestSums()
+        """The requests to load balancers, with the member that responded in place of a node."""
         self._named = RequestSums()
         """A locustfile's requests, with their type and name in place of a node, and all counted as `_ANY_KIND`."""
         self._uncorrected = LatencyCounts()
@@ -59,6 +71,7 @@ class RunTotals:
         self._schedule_lag_s = 0.0
         """Open loop: the longest time that a request was overdue."""
         self._window_after_opening = MeasuredWindow(started, warmup_s or OPENING_S)
+        """A window whose "warm-up" is the opening."""
         self._opening_counted_until = started
         self._open_loop = False
         self._not_started = 0
@@ -84,35 +97,55 @@ class RunTotals:
         is_opening = self._window_after_opening.is_warming_up_at(second.start)
         if is_opening:
             self._opening_counted_until = second.end
-        if self.requests:  # a process without users, such as Locust's master, never sees the load begin
-            second.start_up_share = 0.0
+        self._follow_state_of_load(second)
         self.requests += second.requests
-        self._stopped_at = max(filter(None, (self._stopped_at, second.stopped_at)), default=None)
-        if not second.users:  # nobody has reported this second
-            second.stopped_at = self._stopped_at
-        self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
-        whole = _with_safe_replies(second.with_warmup())
-        sample = sample_of(whole, is_warmup=is_warmup)
-        measured = whole if second.of_warmup is None else _with_safe_replies(second)
-        self._add_requests(measured, self._opening if is_opening and not is_warmup else self._after_opening)
+
+        all_requests = _with_safe_replies(second.with_warmup())
+        measured = all_requests if second.of_warmup is None else _with_safe_replies(second)
+        sample = sample_of(all_requests, is_warmup=is_warmup)
+        if second.of_warmup is not None and not is_warmup:
+            sample = replace(sample, without_warmup=sample_of(measured, is_warmup=False))
+
+        if is_opening and not is_warmup:
+            self._add_requests(measured, self._opening)
+        else:
+            self._add_requests(measured, self._after_opening)
+        if second.of_warmup is not None:
+            self._add_requests_of_warmup(second.of_warmup, ended_in_warmup=is_warmup)
         if not is_warmup:
             self._add_waits(second)
-        if second.of_warmup is not None and is_warmup:
-            self._opening.add(second.of_warmup.by_node)
-        elif second.of_warmup is not None:
-            self._after_opening.add_from_warmup(second.of_warmup.by_node)
-            self._members.add_from_warmup(second.of_warmup.by_member)
-            self._named.add_from_warmup(_by_name(second.of_warmup))
-            sample = replace(sample, without_warmup=sample_of(measured, is_warmup=False))
         if second.stopped_at is None:  # a locustfile may have stopped its users, and started others
             for sums in (self._opening, self._after_opening, self._members, self._named):
                 sums.reopen_window()
+
+        self._adjust_stall_threshold(sample)
         if self._has_count:
             sample = replace(sample, counted=self._requests_of_window)
+        return sample
+
+    def _follow_state_of_load(self, second: SecondCounts) -> None:
+        """Learn from the second whether the load has stopped and is an open loop, and fill in what it can't know."""
+        if self.requests:  # a process without users, such as Locust's master, never sees the load begin
+            second.start_up_share = 0.0
+        if second.stopped_at:
+            self._stopped_at = max(self._stopped_at or second.stopped_at, second.stopped_at)
+        if not second.users:  # nobody has reported this second
+            second.stopped_at = self._stopped_at
+        if second.rate > 0 or second.uncorrected:
+            self._open_loop = True
+
+    def _add_requests_of_warmup(self, counts: SecondCounts, *, ended_in_warmup: bool) -> None:
+        if ended_in_warmup:
+            self._opening.add(counts.by_node)
+            return
+        self._after_opening.add_from_warmup(counts.by_node)
+        self._members.add_from_warmup(counts.by_member)
+        self._named.add_from_warmup(_by_name(counts))
+
+    def _adjust_stall_threshold(self, sample: SecondSample) -> None:
         if sample.p99_us is not None:
             self._recent_p99_us.append(sample.p99_us)
             self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
-        return sample
 
     def _add_requests(self, second: SecondCounts, sums: RequestSums) -> None:
         sums.add(second.by_node)
@@ -136,6 +169,8 @@ class RunTotals:
         """Return the totals of a run whose last request ``ended``, with no result files: the caller fills those in."""
         window = self.window
         sums = self._after_opening if window.warmup_s else self._opening.merged(self._after_opening)
+
+        # A run may have been stopped at any time, even before its window began.
         ended = max(ended, window.load_began)
         started = min(window.start, ended)
         first_user_at = window.load_began + (end.first_user_after_s or 0.0)
@@ -147,9 +182,11 @@ class RunTotals:
             length_s=round(max(0.0, stopped_at - window_start), 6),
             is_open_loop=self._open_loop,
         )
+
         for part in (sums, self._members, self._named):
             part.leave_out_backlog(times)
         outcome = self._outcome_of(sums, started, ended, stopped_early=stopped_early)
+        # An open loop's own p99 includes the wait for a free user, which is not part of a request's age.
         p99_us = (outcome.uncorrected or outcome).p99_us
         outcome = replace(
             outcome,
@@ -166,10 +203,22 @@ class RunTotals:
         return replace(outcome, opening=self._opening_metrics(outcome, first_user_at))
 
     def _outcome_of(self, sums: RequestSums, started: float, ended: float, *, stopped_early: bool) -> RunOutcome:
-        reads, writes, whole = map(sums.latencies_of, (READ_KINDS, WRITE_KINDS, tuple(OperationKind)))
+        latencies = sums.latencies_of()
+        read_latencies = sums.latencies_of(READ_KINDS)
+        write_latencies = sums.latencies_of(WRITE_KINDS)
+        reads_ok, reads_failed = sums.counts_of(READ_KINDS)
+        writes_ok, writes_failed = sums.counts_of(WRITE_KINDS)
         by_node = sums.outcomes()
-        (reads_ok, reads_failed), (writes_ok, writes_failed) = map(sums.counts_of, (READ_KINDS, WRITE_KINDS))
         causes, texts = failures_by_cause_and_text(self._failures)
+
+        uncorrected = None
+        if self._open_loop:
+            uncorrected = _uncorrected_latencies(self._uncorrected)
+        client_stall_s = None
+        if sums.requests or self._stall_s:
+            client_stall_s = round(self._stall_s, 6)
+        named = {name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)}
+
         return RunOutcome(
             started=started,
             ended=ended,
@@ -180,10 +229,10 @@ class RunTotals:
             error_causes={text: cause for _, cause, text in self._failures},
             reads_ok=reads_ok,
             writes_ok=writes_ok,
-            **percentile_fields(RunOutcome, whole),
-            histogram=encode(whole.histogram()),
-            read_histogram=encode(reads.histogram()),
-            write_histogram=encode(writes.histogram()),
+            **percentile_fields(RunOutcome, latencies),
+            histogram=encode(latencies.histogram()),
+            read_histogram=encode(read_latencies.histogram()),
+            write_histogram=encode(write_latencies.histogram()),
             per_node={node_outcome.node: node_outcome.requests for node_outcome in by_node},
             redirected=self._redirected,
             files=(),
@@ -192,40 +241,45 @@ class RunTotals:
             writes_failed=writes_failed,
             redirect_p50_us=percentiles_us(self._redirects, (50.0,))[50.0],
             redirect_max_us=self._redirects.max_us,
-            uncorrected=_uncorrected_latencies(self._uncorrected) if self._open_loop else None,
+            uncorrected=uncorrected,
             schedule_lag_s=self._schedule_lag_s,
             by_node=by_node,
             by_member=self._members.outcomes(),
-            client_stall_s=round(self._stall_s, 6) if sums.requests or self._stall_s else None,
+            client_stall_s=client_stall_s,
             stalled_users=len(self._stalled),
             operations=sums.by_operation(),
-            named={name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)},
+            named=named,
             server_replies=self._replies.replies,
             client_errors=self._client_errors.replies,
             left_out_s=round(started - self.window.load_began, 6),
         )
 
     def _opening_metrics(self, outcome: RunOutcome, first_user_at: float) -> OpeningSeconds | None:
+        """Return the metrics of the opening and of the rest; None if too little of the run is left to compare."""
         is_warmup = self.window.warmup_s > 0
-        seconds = self._opening_counted_until - first_user_at
+        opening_s = self._opening_counted_until - first_user_at
         rest_s = outcome.stopped_at - self._opening_counted_until
-        if seconds <= 0 or rest_s <= 0:
+        if opening_s <= 0 or rest_s <= 0:
             return None
-        if not is_warmup and round(seconds / (seconds + rest_s), 2) > MAX_OPENING_SHARE:
+        opening_share = round(opening_s / (opening_s + rest_s), 2)
+        if not is_warmup and opening_share > MAX_OPENING_SHARE:
             return None
-        first = self._opening.latencies_of()
-        rest = self._after_opening.latencies_of()
-        ended_in_rest = self._after_opening.ok.total() - self._after_opening.ok_after_window
-        rest_percents = percentiles_us(rest, (50.0, 99.0))
+
+        if is_warmup:
+            rest_rps = outcome.rps
+        else:
+            ended_in_rest = self._after_opening.ok.total() - self._after_opening.ok_after_window
+            rest_rps = ended_in_rest / rest_s
+        rest_percentiles = percentiles_us(self._after_opening.latencies_of(), (50.0, 99.0))
         return OpeningSeconds(
-            seconds=seconds,
+            seconds=opening_s,
             ok=self._opening.ok.total(),
             failures=self._opening.failed.total(),
-            **percentile_fields(OpeningSeconds, first),
+            **percentile_fields(OpeningSeconds, self._opening.latencies_of()),
             left_out=is_warmup,
-            rest_rps=outcome.rps if is_warmup else ended_in_rest / rest_s,
-            rest_p50_us=rest_percents[50.0],
-            rest_p99_us=rest_percents[99.0],
+            rest_rps=rest_rps,
+            rest_p50_us=rest_percentiles[50.0],
+            rest_p99_us=rest_percentiles[99.0],
         )
 
 
@@ -234,6 +288,7 @@ def _by_name(second: SecondCounts) -> dict[str, dict[OperationKind, OperationCou
 
 
 def _with_safe_replies(second: SecondCounts) -> SecondCounts:
+    """Return the measured requests' counts, with error messages that are safe to save and show."""
     return structs.replace(
         second,
         of_warmup=None,
