@@ -52,9 +52,11 @@ class Engine:
         self._target_board = TargetBoard()
         self._commands: deque[Callable[[], None]] = deque()
         self._wakeup_watcher: Any = None
+        """Wakes the engine's thread from any other; None while that thread takes no commands."""
         self._thread: threading.Thread | None = None
         self._started = threading.Event()
         self._lock = threading.Lock()
+        """Guards the start and end of the engine's thread, so that no command is queued after its last look."""
         self._closing = False
         self._run: Any = None
         """The current run. Only the engine's thread changes `_run`, `_master` and `_locustfile_run`."""
@@ -103,11 +105,11 @@ class Engine:
 
     def set_rate(self, rate: float) -> None:
         """Change the current run's requests per second (open loop only). Requests already due keep their times."""
-        self._post_command(lambda: self._run.set_rate(rate) if self._run is not None else None)
+        self._post_command(partial(self._set_rate_of_run, rate))
 
     def set_users(self, users: int) -> None:
         """Change the users of a closed loop that has begun. A user that is removed finishes its request first."""
-        self._post_command(lambda: self._run.set_users(users) if self._run is not None else None)
+        self._post_command(partial(self._set_users_of_run, users))
 
     def set_targets(
         self,
@@ -121,20 +123,23 @@ class Engine:
         """Set where all users send their next requests (see `TargetBoard.publish`). Only one thread may call this."""
         before = self._target_board.current
         self._target_board.publish(leader, ready, nodes, aliases, balancers, member_names)
-        if self._target_board.current is not before and (self._master is not None or self._locustfile_run is not None):
+        has_changed = self._target_board.current is not before
+        # Users in this process read the board themselves.
+        has_other_processes = self._master is not None or self._locustfile_run is not None
+        if has_changed and has_other_processes:
             self._post_command(self._send_targets)
 
     @property
     def run_began(self) -> float | None:
         """When the current run's first users started, in seconds since the epoch; None if no run has begun."""
-        run = self._run
-        began: float | None = run.began if run is not None else None
+        run = self._run  # read once, since the engine's thread may clear it
+        began: float | None = None if run is None else run.began
         return began
 
     def health(self) -> EngineHealth:
         """Return whether a run is in progress or stopping, with its numbers of users and requests in flight."""
         run = self._run
-        health: EngineHealth = run.health if run is not None else EngineHealth()
+        health: EngineHealth = EngineHealth() if run is None else run.health
         return health
 
     def close(self, timeout_s: float) -> bool:
@@ -163,6 +168,7 @@ class Engine:
         return future
 
     def _post_command(self, command: Callable[[], None], future: Future[Any] | None = None) -> None:
+        """Have the engine's thread call ``command``. If that thread does not run, only fail the ``future``."""
         with self._lock:
             wake = self._wakeup_watcher
             if wake is not None:
@@ -200,24 +206,40 @@ class Engine:
                 woken.wait()
                 woken.clear()
                 while self._commands:
+                    command = self._commands.popleft()
                     with reporting_unexpected():  # the run must still be able to end
-                        self._commands.popleft()()
+                        command()
         except BaseException as error:
             self._fatal_error = error
         finally:
-            with self._lock:
-                self._wakeup_watcher = None
-                remaining = self._commands
-                self._commands = deque()
-            for command in remaining:
-                command()
-            if self._master is not None:
-                self._master.close()
-            if self._locustfile_run is not None:
-                self._locustfile_run.close()
+            self._finish_last_commands()
+            self._close_other_processes()
             wake.stop()
             wake.close()
             hub.destroy(destroy_loop=True)
+
+    def _finish_last_commands(self) -> None:
+        """Take no more commands, and call those that came meanwhile, so that nobody waits for a future for ever."""
+        with self._lock:
+            self._wakeup_watcher = None
+            remaining = self._commands
+            self._commands = deque()
+        for command in remaining:
+            command()
+
+    def _close_other_processes(self) -> None:
+        if self._master is not None:
+            self._master.close()
+        if self._locustfile_run is not None:
+            self._locustfile_run.close()
+
+    def _set_rate_of_run(self, rate: float) -> None:
+        if self._run is not None:
+            self._run.set_rate(rate)
+
+    def _set_users_of_run(self, users: int) -> None:
+        if self._run is not None:
+            self._run.set_users(users)
 
     def _stop_run_or_cancel_wait(self, within_s: float | None = None) -> None:
         if self._master is not None:
@@ -228,7 +250,7 @@ class Engine:
             self._locustfile_run.abort()
 
     def _send_targets(self) -> None:
-        set_targets = getattr(self._run, "set_targets", None)
+        set_targets = getattr(self._run, "set_targets", None)  # only a run in other processes has it
         if set_targets is not None:
             set_targets(self._target_board.current)
 

@@ -125,19 +125,26 @@ class UserRequestSender:
         """Return another node for the request that has been connecting for ``waited_s``, or None to wait on."""
         context = self._context
         if self.redirect is not None:
-            # It leads to the leader, which a node may know sooner than the polls. Under ``locust``, nothing is polled.
-            is_known_to_fail = self.node in targets.nodes and self.node not in targets.ready
-            node = targets.leader if is_known_to_fail and targets.leader != self._outdated_leader else None
+            node = self._leader_instead_of_redirect(targets)
         elif context.balancer is not None:
             if waited_s < CONNECT_PATIENCE_S or context.stopping:
                 return None
             started = context.in_flight[user_number]
             context.balancer.on_failure(self.node, Cause.TIMEOUT, started, self.ping)
             node = context.balancer.choose_instead(targets, user_number, self.node, now() - started)
+        elif isinstance(self.prepared, Mutation):
+            node = context.write_route(targets, user_number)
         else:
-            route = context.write_route if isinstance(self.prepared, Mutation) else context.read_route
-            node = route(targets, user_number)
+            node = context.read_route(targets, user_number)
         return None if node == self.node else node
+
+    def _leader_instead_of_redirect(self, targets: Targets) -> str | None:
+        """Return the polled leader if the redirect's target fails its health checks. Otherwise the redirect stands: a
+        node may know the leader sooner than the polls do, and under the ``locust`` command nothing is polled."""
+        is_known_to_fail = self.node in targets.nodes and self.node not in targets.ready
+        if is_known_to_fail and targets.leader != self._outdated_leader:
+            return targets.leader
+        return None
 
     def _attempt_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
         """Send the request, and again after a redirect or a login. Return the last attempt's failure, or None."""
@@ -146,6 +153,7 @@ class UserRequestSender:
         began = perf_counter()
         deadline = began + timeout_s
         while True:
+            # Make one attempt.
             sent_headers = credentials.headers
             self._raw_response = None  # an attempt that raises must not keep the response to the one before
             self.body = b""
@@ -158,22 +166,27 @@ class UserRequestSender:
             status = response.status_code
             body = response.content
             self.body = body
+
+            # Return at once in the usual case.
             if response.fields.get(b"content-encoding") not in _UNCOMPRESSED:
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
             if status == 200 and self._status_200_is_success:
                 return None if is_expected_body(body) else RequestFailure(Cause.WRONG_ANSWER)
 
+            # Let the policy decide about any other response.
             if self._policy is None:
                 self._policy = RequestPolicy(self.node, credentials, self._context.redirect_target)
             location = response.header(b"location")
             match self._policy.next_action(sent_headers, status, location, body):
                 case NextAction.FINISH:
                     outcome = outcome_of(credentials.system, status, body)
-                    if outcome.meaning is Meaning.DONE and not self._status_200_is_success:
+                    if outcome.meaning is Meaning.DONE and not self._status_200_is_success:  # a plug-in's success
                         return None if is_expected_body(body) else RequestFailure(Cause.WRONG_ANSWER)
                     # Some requests expect a rejection, such as a compare-and-swap that loses a conflict.
                     expects = getattr(prepared, "expects", None)
-                    return None if expects and expects(outcome, body) else self._failure_of(status, body, outcome)
+                    if expects and expects(outcome, body):
+                        return None
+                    return self._failure_of(status, body, outcome)
                 case NextAction.FOLLOW:
                     self._turn_to(self._policy.node, began)
                 case NextAction.LOG_IN:
@@ -189,7 +202,8 @@ class UserRequestSender:
         took_s = perf_counter() - began
         url = self.node + self.prepared.request.path
         self.redirect = Redirect(node, int(took_s * 1_000_000), time() - took_s, url)
-        self._outdated_leader = self.node if self.node == self._context.board.current.leader else None
+        was_polled_leader = self.node == self._context.board.current.leader
+        self._outdated_leader = self.node if was_polled_leader else None
         self.node = node
 
     def _reroute(self, node: str) -> None:
@@ -209,19 +223,28 @@ class UserRequestSender:
     def _log_in(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
         """Log in, unless another user has done so since ``rejected_headers`` were sent. Return the refusal, if any."""
         context = self._context
-        with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), context.login_locks_by_node[self.node]:
-            # A login at another node may hang. It then keeps its lock, and the rest get a new one.
-            while not (lock := context.login_lock).acquire(timeout=LOGIN_PATIENCE_S):
-                if context.login_lock is lock:
-                    context.login_lock = BoundedSemaphore()
+        left_s = max(0.0, deadline - perf_counter())
+        with gevent.Timeout(left_s, TimeoutError), context.login_locks_by_node[self.node]:
+            lock = self._acquire_login_lock()
             try:
                 return self._send_login_if_due(rejected_headers, deadline)
             finally:
                 lock.release()
 
+    def _acquire_login_lock(self) -> BoundedSemaphore:
+        """Wait until no other user is logging in. A login at another node may hang: it then keeps its lock, and the
+        other users get a new one."""
+        context = self._context
+        while True:
+            lock = context.login_lock
+            if lock.acquire(timeout=LOGIN_PATIENCE_S):
+                return lock
+            if context.login_lock is lock:
+                context.login_lock = BoundedSemaphore()
+
     def _send_login_if_due(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
         login = self._credentials.plan_login(rejected_headers, self.node)
-        if not isinstance(login, Login):
+        if not isinstance(login, Login):  # another user has logged in, or was refused
             return login
         gevent.sleep(login.delay_s)
         headers = self._credentials.anonymous_headers
@@ -236,7 +259,8 @@ class UserRequestSender:
 def _keep_only_proven_outcome(policy: RequestPolicy, prepared: PreparedRequest, failure: RequestFailure | None) -> None:
     """Make a write indeterminate if its last attempt had no effect, but an earlier one may have had."""
     if failure is not None:
-        failure.did_not_happen = policy.outcome_of_all_attempts(failure.write_outcome) is not WriteOutcome.UNKNOWN
+        outcome = policy.outcome_of_all_attempts(failure.write_outcome)
+        failure.did_not_happen = outcome is not WriteOutcome.UNKNOWN
     elif isinstance(prepared, Mutation):
         # a conflict, or a key that is already missing, may be the work of the first attempt
         prepared.outcome = policy.outcome_of_all_attempts(prepared.outcome)

@@ -90,6 +90,7 @@ class Run(BaseRun):
         """The longest wait for requests in flight after a stop, even if their own timeouts are longer."""
         self._runner: Any = None
         self._lag_s = 0.0
+        """The event loop's longest lag in the current second."""
         self._stall_threshold_s = late_write_s(None)
         self._user_count = plan.users
         self._max_user_count = plan.users
@@ -112,8 +113,9 @@ class Run(BaseRun):
     def stop(self, within_s: float | None = None) -> None:
         """Begin no more requests, and wait at most ``within_s`` seconds for those in flight."""
         self._stopped_early = True
-        self._drain_limit_s = min(self._drain_limit_s, inf if within_s is None else within_s)
-        if self._context.schedule is None:
+        if within_s is not None:
+            self._drain_limit_s = min(self._drain_limit_s, within_s)
+        if self._context.schedule is None:  # an open loop still sends what is due: see `_end_window`
             self._context.stop()
         self._stop_requested.set()
 
@@ -133,7 +135,9 @@ class Run(BaseRun):
         self._max_user_count = len(numbers.share_of(wanted))
         with suppress(UsageError):  # only on a remote worker, whose requests then fail with this cause
             raise_open_file_limit(self._max_user_count, len(self._context.board.current.nodes))
-        self._runner.spawn_users({user_class(self._plan.write_share).__name__: numbers.resize(wanted)})
+        missing_users = numbers.resize(wanted)  # surplus users end by themselves
+        class_name = user_class(self._plan.write_share).__name__
+        self._runner.spawn_users({class_name: missing_users})
 
     def execute(self) -> RunOutcome:
         """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the history."""
@@ -174,6 +178,9 @@ class Run(BaseRun):
             self._recorder.on_request(request_type, took_ms, failure, late_us, node, redirect_us, member, None, began)
 
         quota = self._context.quota
+        if quota is None:
+            self._context.count_request = count
+            return
 
         def count_until_last(
             kind: OperationKind,
@@ -188,10 +195,10 @@ class Run(BaseRun):
         ) -> None:
             ended = now()
             count(kind, took_ms, body_bytes, failure, node, member, late_us, redirect_us, began)
-            if quota is not None and quota.end_request(began):
+            if quota.end_request(began):
                 self._reach_count(ended)
 
-        self._context.count_request = count if quota is None else count_until_last
+        self._context.count_request = count_until_last
 
     def _reach_count(self, at: float) -> None:
         self._recorder.end_window(at)
@@ -211,19 +218,24 @@ class Run(BaseRun):
         gevent.wait([self._context.users_exist, self._stop_requested], count=1)
         environment.stats.reset_all()  # Locust's rates count from here
         started = now()
-        totals = self._totals = RunTotals(started, plan.warmup_s, has_count=plan.count is not None)
+        self._totals = RunTotals(started, plan.warmup_s, has_count=plan.count is not None)
         sampling = self._begin_load(started)
+
         self._stop_requested.wait(self._window.seconds_left(now()))
+
         end = self._drain_and_stop(environment, sampling, self._runner.quit)
         if self._fatal_error is not None:
             raise self._fatal_error
         if self._needs_last_sample(end):
             self._take_sample(end)
-        counted = environment.stats.total.num_requests
-        expected = totals.requests - self._requests_before_reset
+        self._check_against_locust(environment.stats)
+        return self._totals.outcome(end.at, self._load_end(end.at), stopped_early=self._stopped_early)
+
+    def _check_against_locust(self, stats: Any) -> None:
+        counted = stats.total.num_requests
+        expected = self._totals.requests - self._requests_before_reset
         if counted != expected:
             raise EngineDefect(f"Locust counted {counted} requests and the recorder {expected}.")
-        return totals.outcome(end.at, self._load_end(end.at), stopped_early=self._stopped_early)
 
     def _load_end(self, at: float) -> LoadEnd:
         load_end = self._recorder.load_end(at, self._context)
@@ -252,8 +264,9 @@ class Run(BaseRun):
         if schedule is None:
             self._recorder.end_window(now())
         else:
-            planned_end = self._window.planned_end
-            stopped_at = min(now(), planned_end) if self._stop_requested.is_set() else planned_end
+            stopped_at = self._window.planned_end
+            if self._stop_requested.is_set():
+                stopped_at = min(now(), stopped_at)
             schedule.end_at(stopped_at)
             self._recorder.end_window(stopped_at)
             wait_until(LAST_SENDS_S, lambda: not schedule.not_started(stopped_at))
@@ -264,33 +277,40 @@ class Run(BaseRun):
     ) -> ThreadMoment:
         """Wait for requests in flight and stop the users. Return the moment at which the run has ended."""
         self._end_window()
-        drained = self._wait_for_requests()
+        have_all_ended = self._wait_for_requests()
         gevent.killall(sampling_greenlets)
-        at_drain = ThreadMoment.now()
+        after_wait = ThreadMoment.now()
         # only sleeping users and requests over their limit are left: cut them off
         environment.stop_timeout = 0.0
         stop_users()
-        return at_drain if drained else ThreadMoment.now()
+        if have_all_ended:
+            return after_wait
+        return ThreadMoment.now()  # the requests that were cut off have ended only now
 
     def _wait_for_requests(self) -> bool:
         """Wait for the requests in flight; return False on a timeout. This precedes Locust's ``stop``, which inspects
         the stack and so blocks the event loop for about 25 ms, longer than most runs' max latency."""
         begun = now()
-        longest = longest_request_s(self._plan)
-        while self._context.in_flight:
-            limit = min(longest, LONGEST_REQUEST_S) if self._stopped_early else longest
-            if now() >= begun + min(limit + STOP_GRACE_S, self._drain_limit_s):
-                break
+        while self._context.in_flight and now() < begun + self._longest_wait_s():
             gevent.sleep(_DRAIN_CHECK_INTERVAL_S)
         return not self._context.in_flight
 
+    def _longest_wait_s(self) -> float:
+        """Return how long to wait for the requests in flight. A stop during that wait shortens it."""
+        request_s = longest_request_s(self._plan)
+        if self._stopped_early:
+            request_s = min(request_s, LONGEST_REQUEST_S)
+        return min(request_s + STOP_GRACE_S, self._drain_limit_s)
+
     def _sample_each_second(self, started: float) -> None:
+        plan = self._plan
+        last_number = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
         number = 0
         while True:
             # on a grid from the run's start; a second that was missed entirely is counted in the next sample
             number = max(number + 1, int(now() - started) + 1)
             gevent.sleep(max(0.0, started + number - now()))
-            if self._plan.duration_s is not None and number == self._plan.warmup_s + self._plan.duration_s:
+            if number == last_number:
                 # the last requests end within milliseconds as a rule: part of this second, not a sample of their own
                 gevent.sleep(LAST_SECOND_EXTENSION_S)
             self._take_sample(ThreadMoment.now())
@@ -300,7 +320,8 @@ class Run(BaseRun):
         counts = self._recorder.close_second(end.at, self._context, users=self._user_count, hub_lag_s=self._lag_s)
         end.measure(counts, since=self._second_began)
         standstills = self._standstills.take(end.at)
-        counts.standstills = standstills if self._user_count else []
+        if self._user_count:  # a process without users holds up no load
+            counts.standstills = standstills
         self._second_began = end
         self._lag_s = 0.0
         return counts
@@ -354,4 +375,6 @@ USER_CLASSES = (users.WriteUser, users.MixedUser, users.ReadUser)
 def user_class(write_share: float) -> type[users.ConfmanUser]:
     if write_share >= 1.0:
         return users.WriteUser
-    return users.MixedUser if write_share > 0.0 else users.ReadUser
+    if write_share > 0.0:
+        return users.MixedUser
+    return users.ReadUser

@@ -21,6 +21,7 @@ import os
 import random
 import sys
 import time
+from collections.abc import Callable
 from functools import partial
 from math import inf
 from typing import Any, NoReturn
@@ -94,10 +95,14 @@ class ConfmanUser(FastHttpUser):
         self.number = shared.user_numbers.allocate()
         shared.node_getters[self.number] = lambda: self.node
         options = client_options(self, shared)
-        is_overridden = getattr(self.is_answered_by, "__func__", None) is not _OWN_BODY_CHECK
-        check_body = failing_the_request(lambda body: bool(self.is_answered_by(body))) if is_overridden else None
-        client = shared.client_for_user(options)
-        self._sender = UserRequestSender(shared, options, check_body, client, partial(setattr, self, "node"))
+        self._sender = UserRequestSender(
+            shared,
+            options,
+            check_body=self._body_check_of_subclass(),
+            client=shared.client_for_user(options),
+            on_rerouted=partial(setattr, self, "node"),
+        )
+
         # For subclasses: the current request, or the latest one.
         self.node = ""
         """The base URL of the node that the current request was sent to, before any redirect."""
@@ -110,6 +115,7 @@ class ConfmanUser(FastHttpUser):
         self.due = 0.0
         self.late_s = 0.0
         """Open loop: ``due`` is when the request was due, and ``late_s`` how many seconds later it began."""
+
         self._back_off_s = 0.0
         """The back-off after the latest request, if that failed. It counts towards the think time."""
         self._waiter: Any = None
@@ -122,6 +128,12 @@ class ConfmanUser(FastHttpUser):
             self._think_range_s = self.pause_between_s
         else:
             self.tasks = [ConfmanUser._send_until_stopped]
+
+    def _body_check_of_subclass(self) -> Callable[[bytes], bool] | None:
+        """Return None unless `is_answered_by` is overridden: the sender's own check saves a call for each request."""
+        if getattr(self.is_answered_by, "__func__", None) is _OWN_BODY_CHECK:
+            return None
+        return failing_the_request(lambda body: bool(self.is_answered_by(body)))
 
     @property
     def redirect(self) -> Redirect | None:
@@ -144,7 +156,9 @@ class ConfmanUser(FastHttpUser):
             return 0.0
         low, high = self._think_range_s
         think_s = low if low == high else random.uniform(low, high)
-        return think_s if self.failure is None else max(0.0, think_s - self._back_off_s)
+        if self.failure is None:
+            return think_s
+        return max(0.0, think_s - self._back_off_s)
 
     def start(self, group: Any) -> Any:
         """Start this user, whose pending connections then follow the polls."""
@@ -208,14 +222,18 @@ class ConfmanUser(FastHttpUser):
 
         # Choose the time, the request and the node.
         schedule = shared.schedule
-        due = self._wait_until_due(schedule) if schedule is not None else None
+        due = None if schedule is None else self._wait_until_due(schedule)
         try:
             kind, prepared = self._next_request()
         except PluginCallError as error:
             self._report_unbuilt_request(failure_from_error(error), due)
             return
-        write = prepared if isinstance(prepared, Mutation) else None
-        route = shared.read_route if write is None else shared.write_route
+        if isinstance(prepared, Mutation):
+            write = prepared
+            route = shared.write_route
+        else:
+            write = None
+            route = shared.read_route
         node = route(shared.board.current, number) or self._wait_for_node(route)
         if node is None:
             return
@@ -227,15 +245,15 @@ class ConfmanUser(FastHttpUser):
         shared.in_flight[number] = started
         shared.stalls.on_request_sent(number, started)
         limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
-        late_s = schedule.record_start(due, started) if schedule is not None and due is not None else 0.0
+        if schedule is not None and due is not None:
+            self.due = due
+            self.late_s = schedule.record_start(due, started)
         if write is not None:
             self.write = write
             write.started = started
             if shared.history is not None:
                 shared.history.started(started)
         self.node = node
-        self.due = due or 0.0
-        self.late_s = late_s
         self._begun_unix_time = time.time()
         self.begun = time.perf_counter()
 
@@ -304,7 +322,9 @@ class ConfmanUser(FastHttpUser):
         """Return whether this user's next request could still go to ``node``, given the current targets."""
         balancer = self.shared.balancer
         targets = self.shared.board.current
-        return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
+        if balancer is not None:
+            return balancer.would_use(targets, self.number, node)
+        return route(targets, self.number) == node
 
     def _report_request_end(self, kind: OperationKind, due: float | None, failure: RequestFailure | None) -> None:
         """Report the request to the stall meter, the history, the check of values, and the statistics."""
@@ -317,6 +337,7 @@ class ConfmanUser(FastHttpUser):
         sent_at = shared.in_flight.pop(number)
         self.failure = failure
         self.write = None
+
         if failure is None:
             shared.stalls.on_success(number, ended, self.node)
         else:
@@ -326,11 +347,13 @@ class ConfmanUser(FastHttpUser):
                 shared.limit_error_text(failure)
             if failure.cause in _OUTAGE_CAUSES:
                 shared.report_trouble(ended, f"a request failed: {shown_error_text(str(failure))}")
+
         if write is not None and shared.history is not None:
             shared.history.ended(write.as_operation(ended, sender.node, failure, due, number))
         value_check = shared.value_check
         if value_check is not None and (failure is not None or value_check.samples_successes):
             value_check.on_response(sender.prepared, sender.body, failure, sender.node, ended - took_s, ended)
+
         late_us = None if due is None else int(self.late_s * 1e6)
         redirect_us = None if sender.redirect is None else sender.redirect.took_us
         took_ms = took_s * 1000
@@ -376,6 +399,7 @@ class ConfmanUser(FastHttpUser):
         return due
 
     def _wait_for_node(self, route: Route) -> str | None:
+        """Return this user's node as soon as there is one; None if the run ends first."""
         shared = self.shared
         while True:
             node = route(shared.board.current, self.number)
@@ -384,6 +408,7 @@ class ConfmanUser(FastHttpUser):
             gevent.sleep(TARGET_CHECK_EVERY_S)
 
     def _back_off(self, route: Route, failed_node: str) -> None:
+        """Wait after a failed request, but only until the polls route this user to another node."""
         shared = self.shared
         until = now() + random.uniform(*PAUSE_S)
         while not shared.stopping and (left := until - now()) > 0:
@@ -421,13 +446,14 @@ def _configure_from_variables(environment: Any, **_: Any) -> None:
     """Build the run context from the BENCH_ variables. Only the ``locust`` command fires Locust's global events."""
     if context.context_of(environment) is not None:
         return
-    shares = [getattr(user, "write_share", None) for user in environment.user_classes]
+    declared_shares = [getattr(user, "write_share", None) for user in environment.user_classes]
+    write_shares = [share for share in declared_shares if share is not None]
     try:
         shared = context.context_from_variables(
             os.environ,
             environment.host or ConfmanUser.host,
-            reads=any(share is not None and share < 1.0 for share in shares),
-            writes=any(share is not None and share > 0.0 for share in shares),
+            reads=any(share < 1.0 for share in write_shares),
+            writes=any(share > 0.0 for share in write_shares),
         )
     except UsageError as error:
         sys.stderr.write(f"{error}\n")
