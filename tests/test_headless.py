@@ -2,6 +2,7 @@
 
 import io
 from contextlib import redirect_stdout
+from dataclasses import replace
 
 import pytest
 
@@ -77,6 +78,18 @@ def test_on_a_terminal_one_bar_fills_over_all_scenarios_and_only_notices_get_a_l
     assert "⚑ kill" in text
     assert [line.rpartition("\x1b[K")[2] for line in text.split("\n")[:-1]] == ["warning: the quota is nearly used"]
     assert max(map(len, text.replace("\n", "").split("\r\x1b[K"))) < 100
+
+
+@pytest.mark.parametrize("is_terminal", [True, False])
+def test_the_progress_of_a_run_with_a_count_is_its_requests(monkeypatch, is_terminal):
+    monkeypatch.setenv("NO_COLOR", "1")
+    monkeypatch.setenv("TERM", "xterm")
+    stream = Stream(is_terminal)
+    printer = Printer(stream, ProgressBar() if is_terminal else None)
+    printer(ScenarioStarted("read-1u", START, 1, None, 100, 1024, count=1000))
+    printer(SampleRecorded("read-1u", replace(sample(4), counted=250), None, None))
+    assert "25%" in stream.getvalue()
+    assert "250 of 1,000" in stream.getvalue()
 
 
 def test_on_a_terminal_a_recurring_problem_has_one_line_and_members_have_their_names(monkeypatch):

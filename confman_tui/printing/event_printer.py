@@ -203,6 +203,10 @@ class Printer(WarningsOnlyPrinter):
             warm = min(since, warmup_s)
             clock = "/".join(minutes_and_seconds(time_s, with_hours=False) for time_s in (warm, warmup_s))
             self._print_progress(WARMUP_LABEL, warm, warmup_s, f"{clock}, {speed}", sample.end)
+        elif scenario.count is not None:
+            counted = sample.counted or 0
+            share = scenario.share_done(since - warmup_s, counted)
+            self._print_progress(scenario.name, share, 1.0, f"{counted:,} of {scenario.count:,}, {speed}", sample.end)
         elif scenario.duration_s is not None:
             self._print_progress(scenario.name, since - warmup_s, scenario.duration_s, speed, sample.end)
 

@@ -91,8 +91,12 @@ class ProgressBar:
         self._phase = ""
         self._metrics = self._metrics_text(event, run)
         self._latest_sample_at = event.sample.end
-        if run.duration_s is not None:
-            share_of_run = (event.sample.end - run.at) / (run.warmup_s + run.duration_s)
+        since_start_s = event.sample.end - run.at
+        if run.count is not None:
+            share_of_run = run.share_done(since_start_s - run.warmup_s, event.sample.counted or 0)
+            self._share_done = self._share_of_all_runs(run, share_of_run)
+        elif run.duration_s is not None:
+            share_of_run = since_start_s / (run.warmup_s + run.duration_s)
             self._share_done = self._share_of_all_runs(run, min(1.0, share_of_run))
 
     def _metrics_text(self, event: events.SampleRecorded, run: events.ScenarioStarted) -> str:
@@ -100,6 +104,8 @@ class ProgressBar:
         parts = []
         if sample.warmup:
             parts.append("warming up")
+        elif run.count is not None:
+            parts.append(f"{sample.counted or 0:,} of {run.count:,}")
         if self._is_capacity_search and run.rate is not None:  # a trial is known by its rate, as in its table
             parts.append(f"{run.rate:,.0f}/s offered")
         else:
@@ -124,9 +130,10 @@ class ProgressBar:
         run = self._latest_run
         if self._phase or run is None:
             return self._phase
-        if run.duration_s is None and self._round_count:
+        is_open_ended = run.duration_s is None and run.count is None
+        if is_open_ended and self._round_count:
             return f"round {min(self._rounds_done + 1, self._round_count)} of {self._round_count}"
-        if run.duration_s is None:
+        if is_open_ended:
             return run.name
         repeat = f"run {run.run} of {run.runs}" if run.runs > 1 else ""
         return ", ".join(filter(None, (run.name, run.step, repeat)))

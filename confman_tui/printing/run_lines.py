@@ -118,14 +118,21 @@ def sweep_refusal_text(event: SweepRefused) -> str:
     )
 
 
+def _planned_length_text(event: ScenarioStarted) -> str:
+    duration = "" if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
+    if event.count is None:
+        return duration or _ENDS[event.ends_with]
+    requests = numbers.counted(event.count, "request")
+    return f"{requests} or {duration}" if duration else requests
+
+
 def _scenario_started_text(event: ScenarioStarted) -> str:
     people = numbers.counted(event.users, "user", grouped=False)
     if event.rate is not None:
         people += f", {numbers.format_target_rate(event.rate)}"
-    span = _ENDS[event.ends_with] if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
     parts = (
         people,
-        span,
+        _planned_length_text(event),
         f"{numbers.count(event.entries_before)} keys",
         read_routing_text(event.reads),
         event.step,

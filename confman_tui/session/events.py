@@ -120,10 +120,21 @@ class ScenarioStarted:
     series_kind: SeriesKind | None = None
     planned_steps: int | None = None
     """The rounds of this drill, or the runs of this run's series without their repeats; None if unknown."""
+    count: int | None = None
+    """The requests after which the run ends, unless ``duration_s`` is over before."""
 
     @property
     def shown_name(self) -> str:
         return shown_run_name(self.name, self.users, self.rate)
+
+    def share_done(self, measured_s: float, counted: int) -> float:
+        """Return how much of the window is over, by the count or the duration, whichever is nearer to its end."""
+        shares = [0.0]
+        if self.duration_s is not None:
+            shares.append(measured_s / self.duration_s)
+        if self.count is not None:
+            shares.append(counted / self.count)
+        return min(1.0, max(shares))
 
 
 class RunDeferred(msgspec.Struct, frozen=True):

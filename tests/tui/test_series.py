@@ -47,6 +47,17 @@ async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path):
 
 
 @pytest.mark.heavy
+async def test_the_form_sets_a_count_and_the_header_follows_it(tmp_path):
+    async with open_screen(tmp_path, (120, 40)) as board:
+        await fill_in(board, count="1000")
+        assert board.asked("configure")[-1] == ("configure", NextRuns(count=1000))
+        await board.emit(PhaseChanged(Phase.RUNNING, result_samples.START, "write-10u"))
+        await board.emit(ScenarioStarted("write-10u", result_samples.START, 10, None, 100, 1024, count=1000))
+        await board.emit(SampleRecorded("write-10u", replace(result_samples.sample(1), counted=250), None, None))
+        assert "250 of 1,000" in board.text()
+
+
+@pytest.mark.heavy
 async def test_wrong_steps_are_reported_and_stay_in_the_field(tmp_path):
     wrong = [
         ({"users": "10,1"}, "users: "),
@@ -77,6 +88,7 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
             "users": "1, 10, 50",
             "rate": "",
             "duration": "",
+            "count": "",
             "payload": "",
             "warmup": "5",
             "repeat": "3",

@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Literal
 
+from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import start_task
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import ScenarioResult, SeriesKind
@@ -37,6 +38,7 @@ from confman_tui.session.saving.run_identity import name_of_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.schedule import Schedule, ends_the_run
+from confman_tui.settings.request_count import conflict_with_faults
 from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.previous_suite import PreviousSuite
@@ -145,6 +147,8 @@ def schedule_of(session: Session, plan: RunPlan, step: SeriesStep | None = None)
     """Return this run's fault schedule; raises UsageError if it is not possible."""
     if step is not None and not step.faults:
         return ()
+    if plan.count is not None and (why := conflict_with_faults(session.settings.faults)):
+        raise UsageError(f"a count does not apply {why}; leave it out")  # the dashboard's form has set it
     cluster = session.cluster
     ends_s = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
     return faults_of_run(
@@ -256,13 +260,14 @@ def announce_run(
             why_load_is_fixed=run.load.why_fixed,
             series_kind=None if step is None else step.kind,
             planned_steps=rounds if step is None else step.planned_steps,
+            count=plan.count,
         )
     )
 
 
 def _what_ends(run: ScenarioRun) -> Literal["", "schedule", "shape", "rounds"]:
-    """Return what ends a run that has no duration."""
-    if run.plan.duration_s is not None:
+    """Return what ends a run that has neither a duration nor a count."""
+    if run.plan.duration_s is not None or run.plan.count is not None:
         return ""
     if run.plan.scenario == DRILL_NAME:
         return "rounds"

@@ -46,6 +46,8 @@ class Row:
     generator_sample: GeneratorSample | None = None
     """The load generator's CPU use and event-loop lag in the run's latest second."""
     requests: int = 0
+    counted: int = 0
+    """In a run with a count, how many of these requests have ended."""
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
     failures_so_far: FailureTally = field(default_factory=FailureTally)
     requests_per_node: Counter[str] = field(default_factory=Counter)
@@ -73,6 +75,7 @@ class Row:
         self.generator_sample = None
         self.result = self.verdict = None
         self.requests = 0
+        self.counted = 0
         self.failures_by_cause = Counter()
         self.failures_so_far = FailureTally()
         self.requests_per_node = Counter()
@@ -91,6 +94,7 @@ class Row:
         if self.last_sample is None or has_a_rate(sample):
             self.last_sample = sample
         self.requests += sample.ok + sample.failures
+        self.counted = sample.counted or 0
         self.failures_by_cause.update(sample.failed)
         self.failures_so_far = self.failures_so_far.with_sample(sample)
         self.requests_per_node.update(sample.per_node)

@@ -308,13 +308,18 @@ def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) 
     parts = [Part(f"▸ {row.name}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
     if position := state.batch.position(row.scenario.name):
         parts.append(Part(position, theme.accent, rank=PartRank.SECONDARY))
-    if elapsed < row.start_event.warmup_s:
+    is_warming_up = elapsed < row.start_event.warmup_s
+    if is_warming_up:
         parts.append(Part("warming up", theme.warn, rank=PartRank.SUPPORTING))
         planned = row.start_event.warmup_s
     else:
         elapsed -= row.start_event.warmup_s
     clock = numbers.minutes_and_seconds(elapsed)
-    if planned:
+    if row.start_event.count is not None and not is_warming_up:
+        share = row.start_event.share_done(elapsed, row.counted)
+        parts.append(Part(_progress_bar(share, width), theme.accent, rank=PartRank.EXTRA))
+        clock = f"{row.counted:,} of {row.start_event.count:,}"
+    elif planned:
         elapsed = min(elapsed, planned)
         parts.append(Part(_progress_bar(elapsed / planned, width), theme.accent, rank=PartRank.EXTRA))
         clock = f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}"
@@ -429,6 +434,8 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
         changed.append(f"{','.join(map(str, config.user_steps))} users")
     if config.payload_steps:
         changed.append(",".join(format_size(size).replace(" ", "") for size in config.payload_steps))
+    if config.count is not None:
+        changed.append(numbers.counted(config.count, "request"))
     if config.duration_s is not None:
         changed.append(f"{config.duration_s:g} s")
     if config.warmup_s:

@@ -58,9 +58,15 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     return fields
 
 
-def _elapsed_text(started: ScenarioStarted, since_start_s: float) -> str:
+_MIN_COUNT_AS_SHARE = 100_000
+"""From this count on, two numbers would not fit into the column."""
+
+
+def _elapsed_text(started: ScenarioStarted, since_start_s: float, counted: int) -> str:
     if since_start_s < started.warmup_s:
         return f"warm {numbers.minutes_and_seconds(since_start_s)}"
+    if started.count is not None:
+        return f"{counted}/{started.count}" if started.count < _MIN_COUNT_AS_SHARE else f"{counted / started.count:.0%}"
     elapsed = since_start_s - started.warmup_s
     if started.duration_s is None:
         return numbers.minutes_and_seconds(elapsed)
@@ -69,7 +75,7 @@ def _elapsed_text(started: ScenarioStarted, since_start_s: float) -> str:
 
 def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[str, str]:
     fields = {
-        "time": _elapsed_text(started, max(frame.now - (row.started_at or started.at), 0.0)),
+        "time": _elapsed_text(started, max(frame.now - (row.started_at or started.at), 0.0), row.counted),
         "keys": numbers.count(started.entries_before),
         "failed": numbers.count(row.failures),
         "requests": numbers.count(row.requests),

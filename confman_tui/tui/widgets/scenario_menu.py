@@ -53,8 +53,10 @@ def menu_entries(state: UiState) -> tuple[MenuEntry, list[MenuEntry], list[MenuE
 def _scenario_entry(scenario: Scenario, state: UiState) -> MenuEntry:
     """Leave out the scenario's own users and duration if the settings replace them: the header has those."""
     config = state.config
-    chosen = (config.users, config.user_steps, config.rate, config.rate_steps, config.duration_s) if config else ()
-    description = describe_mix(scenario) if any(chosen) else describe_load(scenario)
+    is_replaced = config is not None and any(
+        (config.users, config.user_steps, config.rate, config.rate_steps, config.duration_s, config.count)
+    )
+    description = describe_mix(scenario) if is_replaced else describe_load(scenario)
     return MenuEntry(scenario.key, clean(scenario.name, 40), description, scenario.name)
 
 
