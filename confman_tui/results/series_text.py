@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import pairwise
+from math import inf
 
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import milliseconds, name_list, rate
@@ -166,6 +167,13 @@ def insignificant_change_lines(series: RunSeries) -> list[str]:
     return lines
 
 
+def _planned_s(run: ScenarioResult, series: RunSeries, offered_rate: int) -> float:
+    """Return the time in which a step's requests were due."""
+    if run.count is None:
+        return series.step_s
+    return min(run.count / offered_rate, series.step_s or inf)
+
+
 def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
     """Describe the highest rate that every repeat achieved without a failure, and what the next rate achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if is_whole_step(point.results[0])]
@@ -173,7 +181,7 @@ def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
     kept_up: list[str] = []
     for offered, result in steps:
         has_failures = any(run.failures for run in repetitions_of(result))
-        piled_up = any(fell_behind(run, series.step_s, idle_s) for run in result.parts or [result])
+        piled_up = any(fell_behind(run, _planned_s(run, series, offered), idle_s) for run in result.parts or [result])
         if has_failures or piled_up or not achieved_rate(result, offered):
             worst = " in its worst run" if result.repeats else ""
             clauses = [*kept_up, f"{offered:,}/s achieved {rate(min(values_of(result, 'rps')))} req/s{worst}"]
