@@ -21,6 +21,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import DrillResult, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
@@ -80,16 +81,19 @@ async def _prepare_load(session: Session, warmup_s: float) -> ScenarioRun | None
     """Seed the data and prepare the load's run; return None if the user stopped the drill."""
     if session.stopping():
         return None
-    await preflight(session, [plan_for(session, session.settings.drill_scenario)], fault=session.settings.fault)
+    await preflight(session, [_plan_of_load(session)], fault=session.settings.fault)
     await seed_if_needed(session)
     await reseed_if_payload_changed(session, session.settings.drill_scenario.workload)
     if await session.cluster.wait_for_leader() is None or session.stopping():
         return None
-    load = replace(
-        plan_for(session, session.settings.drill_scenario), scenario=DRILL_NAME, duration_s=None, warmup_s=warmup_s
-    )
+    load = replace(_plan_of_load(session), scenario=DRILL_NAME, duration_s=None, warmup_s=warmup_s)
     run = await new_run(session, load)
     return None if session.stopping() else run
+
+
+def _plan_of_load(session: Session) -> RunPlan:
+    """A count that the dashboard has for its scenarios does not apply: the rounds end a drill."""
+    return replace(plan_for(session, session.settings.drill_scenario), count=None)
 
 
 async def _plan_drill(session: Session, permit: DrillPermit | None) -> DrillPlan:
