@@ -293,6 +293,7 @@ def run_details_table(run: StoredRun) -> Table:
         ("command", "; ".join(map(finding_text, run.command_findings))),
         ("began", iso(manifest.started, "seconds")),
         ("lasted", has_ended and f"{manifest.duration_s:.1f} s"),
+        ("count", manifest.count and f"{manifest.count:,}"),
         ("repeat", manifest.repeats > 1 and f"{manifest.repeat} of {manifest.repeats}"),
         ("part of", manifest.parent or manifest.suite),
         ("sample", manifest.sample),

@@ -10,7 +10,7 @@ from math import inf
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import milliseconds, name_list, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.model import Measure, RunSeries, SeriesKind, SeriesPoint
+from confman_tui.results.model import Measure, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.pacing import THINK_TIME, pacer_of
 from confman_tui.results.statistics.curve import (
     MIN_KNEE_POINTS,

@@ -96,6 +96,13 @@ def seconds(value: float | None) -> str:
     return UNKNOWN_TEXT if value is None else f"{value:z.2f} s"
 
 
+def time_of_count(seconds: float) -> str:
+    """Return how long a number of requests took, such as ``92.2 ms`` or ``4.62 s``."""
+    if round(seconds, 3) < 1:
+        return f"{milliseconds(seconds * 1e6)} ms"
+    return f"{seconds:.2f} s"
+
+
 def format_age(age_s: float | None, uncertainty_s: float) -> str:
     """Return ``0.86 ± 0.01 s``, or only the upper end, ``≤ 0.02 s``, if the lower one would be negative."""
     if age_s is None:

@@ -341,7 +341,9 @@ def _setup_texts(run: Manifest) -> list[str]:
         pieces.append(f"tier {run.tier}")
     if run.rate is not None:
         pieces.append(f"at {numbers.format_target_rate(run.rate)}")
-    if run.duration_s is not None:
+    if run.count is not None:
+        pieces.append(f"count {run.count:,}")
+    elif run.duration_s is not None:
         pieces.append(f"{run.duration_s:.1f} s")
     if run.repeats > 1:
         pieces.append(f"run {run.repeat} of {run.repeats}")

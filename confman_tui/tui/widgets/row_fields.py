@@ -19,6 +19,9 @@ from confman_tui.tui.state.ui_state import UiState
 MAX_SHOWN_PERCENT = 999
 """A change above this percentage is shown as ``>+999 %``."""
 
+_MIN_COUNT_AS_SHARE = 100_000
+"""From this count on, two numbers would not fit into the column."""
+
 
 def shown_users(row: Row) -> int:
     """Return the number of users of the row's current or last run, or else the scenario's default number."""
@@ -49,7 +52,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     if row.status is RowStatus.RUNNING and row.start_event is not None:
         fields |= _running_fields(frame, row, row.start_event)
     elif row.result is not None and row.verdict is not None:
-        fields["time"] = f"{row.result.duration_s:.1f} s"
+        fields["time"] = _length_text(row.result)
         fields |= _result_fields(row.result)
     else:
         return fields
@@ -58,15 +61,19 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     return fields
 
 
-_MIN_COUNT_AS_SHARE = 100_000
-"""From this count on, two numbers would not fit into the column."""
+def _length_text(result: ScenarioResult) -> str:
+    if result.count is None:
+        return f"{result.duration_s:.1f} s"
+    return numbers.time_of_count(result.outcome.measured_s)
 
 
 def _elapsed_text(started: ScenarioStarted, since_start_s: float, counted: int) -> str:
     if since_start_s < started.warmup_s:
         return f"warm {numbers.minutes_and_seconds(since_start_s)}"
     if started.count is not None:
-        return f"{counted}/{started.count}" if started.count < _MIN_COUNT_AS_SHARE else f"{counted / started.count:.0%}"
+        if started.count >= _MIN_COUNT_AS_SHARE:
+            return f"{counted / started.count:.0%}"
+        return f"{counted}/{started.count}"
     elapsed = since_start_s - started.warmup_s
     if started.duration_s is None:
         return numbers.minutes_and_seconds(elapsed)
