@@ -1,4 +1,14 @@
-"""The Textual app: receives the session's events, schedules redraws, and dispatches keys to the actions."""
+"""The Textual app: receives the session's events, schedules redraws, and dispatches keys to the actions.
+
+`ConfmanApp` is put together from `BaseApp`, which holds the state and draws it, and the classes in `tui.actions`, each
+with the ``action_…`` methods of one group of keys.
+
+The load runs in the same interpreter, so its requests wait while we draw. Hence there are few redraws:
+
+- An urgent event, such as a new leader, redraws everything at once (`on_events_arrived`).
+- In a *steady* run, in which nothing unusual is going on, only each second's sample causes a redraw.
+- Otherwise a timer redraws what changes with time alone (`_tick`).
+"""
 
 from __future__ import annotations
 
@@ -13,6 +23,7 @@ from textual.app import SystemCommand
 from textual.binding import Binding, BindingType
 from textual.command import Provider
 from textual.dom import DOMNode
+from textual.notifications import SeverityLevel
 from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
@@ -66,6 +77,7 @@ TICK_S = 0.25
 MAX_STEADY_REDRAW_GAP_S = 1.2
 """Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
 SECOND_TICKS = 4
+"""Ticks in a second."""
 TIMELINE_TICKS = 2
 """Ticks between redraws of the timeline while it changes."""
 IDLE_TICKS = 8
@@ -73,24 +85,33 @@ IDLE_TICKS = 8
 ACTIONS_THAT_TAKE_LETTERS = frozenset(
     ("overrides", "capacity", "sweep", "drill", "experiment", "hunt", "fault", "history", "search", "palette", "theme")
 )
-"""If one of these is refused, what was typed ahead for its dialog must not become the dashboard's keys."""
+"""The actions that open a dialog for typing. If one is refused, the letters that the user has already typed for the
+dialog are dropped, or the dashboard would take them as commands."""
 
 ActionsByCommand = dict[tuple[str, tuple[object, ...]], Action]
 """Actions by Textual's parsed action string: (action name, parameters)."""
 
 
 def actions_by_command(table: KeyTable) -> ActionsByCommand:
-    return {textual_actions.parse(action.command)[1:]: action for action in table.actions}
+    actions: ActionsByCommand = {}
+    for action in table.actions:
+        _namespace, name, parameters = textual_actions.parse(action.command)
+        actions[name, parameters] = action
+    return actions
 
 
 def bindings(table: KeyTable) -> list[BindingType]:
-    return [
-        *(Binding(a.key, a.command, a.label, show=False, tooltip=a.help, id=a.id) for a in table.actions),
+    table_bindings: list[BindingType] = [
+        Binding(action.key, action.command, action.label, show=False, tooltip=action.help, id=action.id)
+        for action in table.actions
+    ]
+    fixed_bindings: list[BindingType] = [
         Binding("colon", "command_palette", "commands", show=False),
         # The terminal is in raw mode, so ^C arrives as a key, not as a signal.
         Binding("ctrl+c", "interrupt", "quit", show=False, priority=True),
         Binding("ctrl+l", "repaint", "draw again", show=False, priority=True),
     ]
+    return table_bindings + fixed_bindings
 
 
 class ConfmanApp(
@@ -113,28 +134,30 @@ class ConfmanApp(
         super().__init__(session, options, lag=lag)
         self._loop_of_app: asyncio.AbstractEventLoop | None = None
         self._early_quit: QuitRequested | None = None
+        """A request to quit that came before the app was running."""
         self._actions_by_command = actions_by_command(self.KEY_TABLE)
-        for action in self.KEY_TABLE.actions:
-            # the actions of locustfiles are not in BINDINGS
-            if action.key and action.id.startswith(RUN_ACTION_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
-                release_key(self, action.key, self.options.keymap)
-                self.bind(action.key, action.command, description=action.label, show=False)
+        self._bind_locustfile_keys()
         self._ticks = 0
         self._has_unseen_series = False
+        """Whether a series has ended, whose results are to be opened once the session is idle."""
         self.window_fitter = WindowFitter(self.window)
         """Fits the graphs' time range to the current or last run."""
 
-    # -- life -------------------------------------------------------------------------------------------------------
+    def _bind_locustfile_keys(self) -> None:
+        """Bind the keys that run the user's locustfiles, which `BINDINGS` can't know."""
+        for action in self.KEY_TABLE.actions:
+            runs_locustfile = action.id.startswith(RUN_ACTION_PREFIX) and action.id not in DASHBOARD_KEYS.by_id
+            if runs_locustfile and action.key:
+                release_key(self, action.key, self.options.keymap)
+                self.bind(action.key, action.command, description=action.label, show=False)
+
+    # -- start and end ----------------------------------------------------------------------------------------------
 
     def on_mount(self) -> None:
         self.theme_changed_signal.subscribe(self, lambda theme: self._save_theme(theme.name))
         self.renderer.start()
         self._start_session()
-        for action in self.KEY_TABLE.actions:
-            if self.options.keymap.get(action.id) == "":
-                key = format_key(action.key)
-                text = f"{action.label}: no key, since [keys] gives {key} to another action; {action.id} there sets one"
-                self.mailbox.put(NoticeGiven(Level.INFO, text, self.options.clock()))
+        self._report_actions_without_key()
         self._loop_of_app = asyncio.get_running_loop()
         if self._early_quit is not None:
             self.post_message(self._early_quit)
@@ -146,6 +169,13 @@ class ConfmanApp(
         if self.options.ends_after_s is not None:
             self.set_timer(self.options.ends_after_s, self.begin_quit)
         self.session.start(self.mailbox.put)
+
+    def _report_actions_without_key(self) -> None:
+        for action in self.KEY_TABLE.actions:
+            if self.options.keymap.get(action.id) == "":
+                key = format_key(action.key)
+                text = f"{action.label}: no key, since [keys] gives {key} to another action; {action.id} there sets one"
+                self.mailbox.put(NoticeGiven(Level.INFO, text, self.options.clock()))
 
     def on_unmount(self) -> None:
         self._lag.stop()
@@ -216,7 +246,8 @@ class ConfmanApp(
         if isinstance(event, NoticeGiven) and self.quit_started_at is not None:
             self.shutdown_problems.append(event)
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
-            self.toast(notice_with_names(event, self.state.names), "error" if event.level is Level.ERROR else "warning")
+            severity: SeverityLevel = "error" if event.level is Level.ERROR else "warning"
+            self.toast(notice_with_names(event, self.state.names), severity)
         elif isinstance(event, VerificationEnded) and event.result.failed:
             self.toast(f"{event.scenario}: {violations_text(event.result, self.state.names)}", "error")
         elif isinstance(event, LateWritesFound):
@@ -249,8 +280,7 @@ class ConfmanApp(
                 self.action_series()
 
     def _sweep_refusal_text(self, event: SweepRefused) -> str:
-        again = self.shown_key("sweep")
-        hint = f"{again} takes larger sizes"
+        hint = f"{self.shown_key('sweep')} takes larger sizes"
         if event.seeded < event.held:
             hint = f"{self.shown_key('put_back')} resets the data, {hint}"
         return f"{clean(run_lines.sweep_refusal_text(event)).capitalize()}: {hint}."
@@ -261,25 +291,28 @@ class ConfmanApp(
 
     def _tick(self) -> None:
         """Redraw what changes with time alone: at each tick while something is going on, else once per second. In a
-        steady run, the samples cause the redraws, and a tick only steps in if one is overdue."""
+        steady run, the samples cause the redraws, and a tick only steps in if a sample is overdue."""
         self._ticks += 1
+        is_full_second = self._ticks % SECOND_TICKS == 0
         is_steady = self.draws_once_per_second
         is_active = self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
-        shows_election = self.state.ongoing_election is not None and self.election_view is not None
-        is_changing = (is_active and not is_steady) or shows_election
-        is_full_second = self._ticks % SECOND_TICKS == 0
-        awaits_sample = is_steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S
-        is_due = is_full_second and not awaits_sample
-        if is_changing or is_due:
+        shows_ongoing_election = self.state.ongoing_election is not None and self.election_view is not None
+        changes_quickly = (is_active and not is_steady) or shows_ongoing_election
+        sample_will_redraw = is_steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S
+        is_second_due = is_full_second and not sample_will_redraw
+
+        if changes_quickly or is_second_due:  # take the waiting events, and redraw the text panes
             self.on_events_arrived(EventsArrived(draw_gauges=True))
         self.enforce_quit_timeout()
         if is_full_second:
             self.session.report_tui_lag(self._lag.worst())
-        if self.frozen_frame is None and not self.session_ended:
-            if is_due and (self.state.busy or self._ticks % IDLE_TICKS == 0):
-                self.draw(Panes.CHARTS)
-            elif is_changing and self._ticks % TIMELINE_TICKS == 0:
-                self.draw(Panes.TIMELINE)
+
+        if self.frozen_frame is not None or self.session_ended:
+            return
+        if is_second_due and (self.state.busy or self._ticks % IDLE_TICKS == 0):
+            self.draw(Panes.CHARTS)
+        elif changes_quickly and self._ticks % TIMELINE_TICKS == 0:
+            self.draw(Panes.TIMELINE)
 
     def on_dashboard_layout_changed(self) -> None:
         self.draw(Panes.ALL)
@@ -294,7 +327,9 @@ class ConfmanApp(
         entry = self._actions_by_command.get((action, parameters))
         if entry is None:
             return super().check_action(action, parameters)
-        if entry.id in ("retry", "revive") and (entry.id == "retry") != (self.state.phase is Phase.OFFLINE):
+        # These two share a key. Without a cluster it looks for one again, and otherwise it undoes the faults.
+        is_offline = self.state.phase is Phase.OFFLINE
+        if (entry.id == "retry" and not is_offline) or (entry.id == "revive" and is_offline):
             return False
         return True if self.why_unavailable(entry.id) is None else None
 
@@ -304,13 +339,17 @@ class ConfmanApp(
         default_namespace: DOMNode | None = None,
         namespaces: Mapping[str, DOMNode] | None = None,
     ) -> bool:
+        """Run the action or, if it is disabled, tell the user why, where Textual would silently ignore it. Return False
+        only to let Textual try another binding of the key."""
         if await super().run_action(action, default_namespace, namespaces):
             return True
         _, name, parameters = textual_actions.parse(action) if isinstance(action, str) else action
         entry = self._actions_by_command.get((name, parameters))
-        by_key = default_namespace is self
-        if entry is None or (by_key and self.check_action(name, parameters) is False):
+        if entry is None:
             return False
+        is_key_press = default_namespace is self
+        if is_key_press and self.check_action(name, parameters) is False:
+            return False  # another action has the key now
         reason = self.why_unavailable(entry.id)
         if reason is not None:
             self.toast(reason, "warning")
@@ -331,14 +370,21 @@ class ConfmanApp(
             await self.run_action(self.KEY_TABLE.by_id[message.action].command)
 
     async def on_scenario_table_row_started(self, message: ScenarioTable.RowStarted) -> None:
-        name, known = message.scenario, self.KEY_TABLE.by_id
+        """Do what the key of the row's scenario does. A scenario without a key of its own gets the workload's."""
+        name = message.scenario
         if name == MORE:
             self.action_choose_run()
             return
-        action = "suite" if name is None else name if name in known else f"{RUN_ACTION_PREFIX}{name}"
-        if action in known:
-            await self.run_action(known[action].command)
-        elif "workload" in known:
+        actions = self.KEY_TABLE.by_id
+        if name is None:
+            action_id = "suite"
+        elif name in actions:  # the row's name is an action's ID
+            action_id = name
+        else:
+            action_id = f"{RUN_ACTION_PREFIX}{name}"
+        if action_id in actions:
+            await self.run_action(actions[action_id].command)
+        elif "workload" in actions:
             await self.run_action("workload")
 
     async def on_last_event_opened(self) -> None:

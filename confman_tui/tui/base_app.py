@@ -1,4 +1,9 @@
-"""The base of the app: holds the state and draws it. Actions and event handling build on it."""
+"""The base of the app: holds the state and draws it. Actions and event handling build on it.
+
+Events change two things: the `UiState` (the present, for the text panes) and the `History` (the past, for the graphs).
+`BaseApp.draw` wraps both in a `Frame`, and hands that to the screen that is visible. While the user has frozen the
+view, the panes get `frozen_frame`, an earlier copy, and the live state goes on being updated.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +23,7 @@ from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.tui.charts.axis import TimeWindow
+from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election.screen import ElectionScreen
 from confman_tui.tui.guards.app import GuardedApp
@@ -66,7 +71,8 @@ class BaseApp(GuardedApp):
     KEY_TABLE: KeyTable = DASHBOARD_KEYS
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
-        options = replace(options, keymap=leaving_keys_to(options.locustfiles, check_keymap(options.keymap)))
+        checked_keymap = check_keymap(options.keymap)
+        options = replace(options, keymap=leaving_keys_to(options.locustfiles, checked_keymap))
         capabilities.drop_misleading_variables(os.environ)
         super().__init__()
         self.session = session
@@ -141,8 +147,8 @@ class BaseApp(GuardedApp):
         """The node that keys act on. The election view hides the selection, so it has none."""
         if self.election_view is not None:
             return None
-        view = self.node_view
-        return self.dashboard.selected_node if view is None else view.node
+        node_view = self.node_view
+        return self.dashboard.selected_node if node_view is None else node_view.node
 
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed; empty if this app lacks the action."""
@@ -208,54 +214,70 @@ class BaseApp(GuardedApp):
 
     def current_frame(self) -> Frame:
         """Return what the panes are drawn from: the live state, even while the view is frozen at `frozen_frame`."""
-        behind = None if self.frozen_frame is None else self.state.event_count - self.frozen_frame.state.event_count
+        events_since_freeze = None
+        if self.frozen_frame is not None:
+            events_since_freeze = self.state.event_count - self.frozen_frame.state.event_count
         now = self.options.clock()
-        return Frame(self.state, self.history, now, behind, self._lag.worst(), self.quit_started_at)
+        return Frame(self.state, self.history, now, events_since_freeze, self._lag.worst(), self.quit_started_at)
 
     def draw_soon(self) -> None:
         """Draw all panes now, or as soon as `MIN_REDRAW_GAP_S` has passed since the text panes were last drawn."""
-        gap = self.event_loop_time() - self._text_drawn_at
-        if gap >= MIN_REDRAW_GAP_S:
+        since_drawn_s = self.event_loop_time() - self._text_drawn_at
+        if since_drawn_s >= MIN_REDRAW_GAP_S:
             self.draw(Panes.ALL)
         elif not self._draw_scheduled:
             self._draw_scheduled = True
-            self.set_timer(MIN_REDRAW_GAP_S - gap, lambda: self.draw(Panes.ALL))
+            self.set_timer(MIN_REDRAW_GAP_S - since_drawn_s, lambda: self.draw(Panes.ALL))
 
     def draw(self, panes: Panes = Panes.TEXT) -> None:
-        """Draw these panes, even below a dialog, so that the cluster's state stays current."""
+        """Draw these panes, even below a dialog, so that the cluster's state stays current. The election view and the
+        node view cover the whole dashboard, so an open one is drawn in its place."""
         if Panes.TEXT in panes:
             self._draw_scheduled = False
-        dashboard = self.dashboard
-        if not (self.is_running and dashboard.is_attached):
+        if not (self.is_running and self.dashboard.is_attached):
             return
-        if (view := self.election_view) is not None:  # it covers the whole dashboard
-            if Panes.TEXT in panes and view.is_mounted:
-                self._text_drawn_at = self.event_loop_time()
-                with self.batch_update():
-                    view.update_content()
+        election_view = self.election_view
+        if election_view is not None:
+            self._draw_election_view(election_view, panes)
             return
+
         live = self.current_frame()
         shown = self.frozen_frame or live
-        if (selected := dashboard.selection.update(shown.state)) is not None:
+        selected = self.dashboard.selection.update(shown.state)
+        if selected is not None:
             shown = replace(shown, selected=selected)
         self.window.data_start = shown.history.earliest_time
         axis = self.window.axis(shown.now)
-        if (node_view := self.node_view) is not None:  # it covers the dashboard too
-            if Panes.TEXT in panes:
-                self._text_drawn_at = self.event_loop_time()
-                dashboard.list_nodes(shown, live)
-                node_view.show(shown, live)
-            if Panes.TIMELINE in panes:
-                node_view.show_timeline(shown)
-            return
+
+        node_view = self.node_view
+        if node_view is not None:
+            self._draw_node_view(node_view, panes, shown, live)
+        else:
+            self._draw_dashboard(panes, shown, live, axis)
+
+    def _draw_election_view(self, view: ElectionScreen, panes: Panes) -> None:
+        if Panes.TEXT in panes and view.is_mounted:
+            self._text_drawn_at = self.event_loop_time()
+            with self.batch_update():
+                view.update_content()
+
+    def _draw_node_view(self, view: NodeScreen, panes: Panes, shown: Frame, live: Frame) -> None:
+        if Panes.TEXT in panes:
+            self._text_drawn_at = self.event_loop_time()
+            self.dashboard.list_nodes(shown, live)
+            view.show(shown, live)
+        if Panes.TIMELINE in panes:
+            view.show_timeline(shown)
+
+    def _draw_dashboard(self, panes: Panes, shown: Frame, live: Frame, axis: TimeAxis) -> None:
         with self.batch_update():
             if Panes.TEXT in panes:
                 self._text_drawn_at = self.event_loop_time()
-                dashboard.show(shown, live, self.key_hints())
+                self.dashboard.show(shown, live, self.key_hints())
             if Panes.TIMELINE in panes:
-                dashboard.show_timeline(shown, axis)
+                self.dashboard.show_timeline(shown, axis)
             if Panes.HISTOGRAM in panes:
-                dashboard.show_histogram(shown)
+                self.dashboard.show_histogram(shown)
 
     @staticmethod
     def event_loop_time() -> float:

@@ -1,4 +1,12 @@
-"""The messages that reach the app from other threads, and the mailbox that carries the session's events."""
+"""The messages that reach the app from other threads, and the mailbox that carries the session's events.
+
+The session's thread calls `Mailbox.put` for each event, and the TUI's thread takes them all at once with
+`Mailbox.drain_with_times`. Two things keep the TUI's work low:
+
+- Only some events wake the app, by an `EventsArrived`. Routine readings wait until the app next looks.
+- Of the cluster's view and of a task's progress, the latest value is enough, so a new one replaces a waiting one. A
+  view with ``news`` (the leader, a term or a node's state changed) replaces nothing, so that each state is seen.
+"""
 
 from __future__ import annotations
 
@@ -55,8 +63,8 @@ class QuitRequested(Message):
 
 
 class Mailbox:
-    """Passes events from the session's thread to the TUI's, in order. `ClusterChanged` and `ProgressMade` events
-    replace their predecessor and wait for the next redraw, unless the leader, a term or a node's state changed."""
+    """Passes events from the session's thread to the TUI's, in order. Only the latest `ClusterChanged` and
+    `ProgressMade` wait outside the queue, where they can be replaced, and are delivered last."""
 
     def __init__(self, post: Callable[[Message], object], clock: Clock = now) -> None:
         """``post`` sends a message to the app from any thread, and raises RuntimeError once the app has ended."""
@@ -64,9 +72,10 @@ class Mailbox:
         self._clock = clock
         self._lock = threading.Lock()
         self._queue: deque[tuple[float, Event]] = deque()
-        self._cluster: ClusterChanged | None = None
-        self._progress: ProgressMade | None = None
+        self._latest_view: ClusterChanged | None = None
+        self._latest_progress: ProgressMade | None = None
         self._wakeup_posted = False
+        """Whether the app was sent an `EventsArrived` since it last drained the mailbox."""
 
     def put(self, event: Event) -> None:
         """Queue an event without blocking; safe on any thread."""
@@ -74,11 +83,11 @@ class Mailbox:
             if isinstance(event, ClusterChanged):
                 self._store_view(event)
             elif isinstance(event, ProgressMade):
-                self._progress = event
+                self._latest_progress = event
             else:
-                if self._progress is not None:
-                    self._enqueue(self._progress)
-                    self._progress = None
+                if self._latest_progress is not None:  # it must not arrive after an event that came later
+                    self._enqueue(self._latest_progress)
+                    self._latest_progress = None
                 self._enqueue(event)
             if self._wakeup_posted or not _wakes_the_app(event):
                 return
@@ -90,13 +99,13 @@ class Mailbox:
         self._queue.append((self._clock(), event))
 
     def _store_view(self, event: ClusterChanged) -> None:
-        """Store the cluster view. If leader, term or a state changed, queue the previous view so that it is seen."""
-        previous = self._cluster
-        if previous is not None and event.news:
-            self._enqueue(previous)
-        elif previous is not None and previous.news:
-            event = replace(event, news=True)
-        self._cluster = event
+        waiting = self._latest_view
+        if waiting is not None:
+            if event.news:
+                self._enqueue(waiting)
+            elif waiting.news:
+                event = replace(event, news=True)  # it takes the place of the view that had the news
+        self._latest_view = event
 
     def drain(self) -> list[Event]:
         return [event for _, event in self.drain_with_times()]
@@ -104,12 +113,12 @@ class Mailbox:
     def drain_with_times(self) -> list[tuple[float, Event]]:
         """Remove and return the events, each with the time at which it was queued: a blocked TUI takes them late."""
         with self._lock:
-            for latest in (self._cluster, self._progress):
+            for latest in (self._latest_view, self._latest_progress):
                 if latest is not None:
                     self._enqueue(latest)
             events = list(self._queue)
             self._queue.clear()
-            self._cluster = None
-            self._progress = None
+            self._latest_view = None
+            self._latest_progress = None
             self._wakeup_posted = False
         return events

@@ -1,4 +1,8 @@
-"""Actions that start, change and stop load, reset the seeded data, and find a cluster or start the demo cluster."""
+"""Actions that start, change and stop load, reset the seeded data, and find a cluster or start the demo cluster.
+
+An action passes a command to the session and returns at once; what comes of it arrives later, as events. Textual calls
+an action only if `tui.keys.availability` allows it.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +34,8 @@ class RunActions(BaseApp):
         self.draw()
 
     def action_suite(self) -> None:
-        self.action_run(*(scenario.name for scenario in scenarios.default_scenarios()))
+        names = [scenario.name for scenario in scenarios.default_scenarios()]
+        self.action_run(*names)
 
     def action_workload(self) -> None:
         """Run the ``--workload`` scenario or, without one, let the user choose a preset."""
@@ -43,6 +48,7 @@ class RunActions(BaseApp):
         self.ask(dialog, self.action_run)
 
     def action_stop(self) -> None:
+        """Stop the run or, if the program is already quitting, skip the checks that it waits for."""
         if self.quit_started_at is None:
             self.session.stop()
             return
@@ -70,13 +76,24 @@ class RunActions(BaseApp):
             self.session.find_capacity(*choice)
             self.window.go_live()
 
-        options, own = self.options, self.options.workload
-        # At a fixed rate, scenarios that differ only in users or think time are the same.
-        left_out = ("write-stress-10u", *self.state.unsupported)
-        distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name not in left_out]
-        offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
-        first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
-        self.ask(CapacityDialog(offered, self.last_capacity_choice or first, options.max_rate), on_chosen)
+        options = self.options
+        default_name = options.workload.name if options.workload else CAPACITY_SCENARIO
+        preselected = self.last_capacity_choice or CapacityChoice(default_name, options.thresholds, options.trial_s)
+        self.ask(CapacityDialog(self._capacity_scenarios(), preselected, options.max_rate), on_chosen)
+
+    def _capacity_scenarios(self) -> list[scenarios.Scenario]:
+        """Return the scenarios that a capacity search can use, with the user's own workload last."""
+        offered = []
+        for scenario in (*CATALOGUE, *scenarios.PRESETS):
+            # At a fixed rate, scenarios that differ only in users or think time are the same.
+            is_duplicate = scenario.users <= 1 or scenario.name == "write-stress-10u"
+            if not is_duplicate and scenario.name not in self.state.unsupported:
+                offered.append(scenario)
+        own_workload = self.options.workload
+        if own_workload is not None:
+            offered = [scenario for scenario in offered if scenario.name != own_workload.name]
+            offered.append(own_workload)
+        return offered
 
     def action_sweep(self) -> None:
         """Prompt for key counts, and benchmark the cluster at each count in turn."""
@@ -97,10 +114,13 @@ class RunActions(BaseApp):
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Ask the user whether to seed this much data, and tell the session if the user agrees."""
-        verb, where = "seed", "Each node keeps all of it in memory and on its disk."
         if volume.permanent_bytes:
-            verb, where = "write", "No cleanup frees that disk space. --payload-kind same may avoid most of it."
-        dialog = ConfirmDialog(f"{verb} this much data?", (f"This writes {volume}.", where), "", f"{verb} it")
+            verb = "write"
+            consequence = "No cleanup frees that disk space. --payload-kind same may avoid most of it."
+        else:
+            verb = "seed"
+            consequence = "Each node keeps all of it in memory and on its disk."
+        dialog = ConfirmDialog(f"{verb} this much data?", (f"This writes {volume}.", consequence), "", f"{verb} it")
         self.push_screen(dialog, lambda sure: self.session.confirm_seeding(volume) if sure else None)
 
     def action_put_back(self) -> None:
@@ -109,9 +129,13 @@ class RunActions(BaseApp):
 
     def action_choose_run(self) -> None:
         """Let the user choose a scenario from a list; a click on the key bar's "run" entry calls this."""
-        runs = [action for action in self.KEY_TABLE.actions if action.id.startswith(RUN_ACTION_PREFIX)]
-        runs = [run for run in runs if run.id.removeprefix(RUN_ACTION_PREFIX) not in self.state.unsupported]
-        choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN_ACTION_PREFIX)) for run in runs]
+        choices = []
+        for action in self.KEY_TABLE.actions:
+            if not action.id.startswith(RUN_ACTION_PREFIX):
+                continue
+            scenario_name = action.id.removeprefix(RUN_ACTION_PREFIX)
+            if scenario_name not in self.state.unsupported:
+                choices.append((f"{self.shown_key(action.id)}  {action.help}", scenario_name))
         self.ask(ChoiceDialog("run", "", tuple(choices)), self.action_run)
 
     def action_leftovers(self) -> None:

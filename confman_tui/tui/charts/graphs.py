@@ -1,12 +1,17 @@
-"""The graphs on the dashboard's time axis. A `TimePlot` says what a graph shows; `stack` draws it."""
+"""The graphs on the dashboard's time axis: throughput, latency, and those of watches and leases.
+
+At each redraw, a `TimePlot` gets the `PlotView` (the visible period and its data) and returns a `Plot`: a title and
+some `Series`, each with a value per column. That says what the graph shows; `stack` lays it out and has it drawn.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.history.stream_records import StreamSample
 from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.presentation.graphs.over_time import (
@@ -33,11 +38,13 @@ class PlotView:
     names: NodeNames
     """The display name of each node, keyed by endpoint."""
     requests: Sequence[RequestColumn | None]
+    """The load's requests in each column of the grid; None where no load ran."""
     request_gaps: ColumnGaps
+    """For each column without a successful request, the reason."""
 
     @property
     def is_without_load(self) -> bool:
-        """Whether the period has no request, and is not that of a run either."""
+        """Whether the period has no request, and the axis is not fitted to a run either."""
         return self.axis.origin is None and not any(self.requests)
 
 
@@ -76,15 +83,18 @@ class Plot:
     @cached_property
     def legend_column(self) -> int | None:
         """In a graph of the nodes' readings, the last column with a value, which the legend shows without a cursor."""
-        every = () if self.of_requests else (*self.bars, *self.lines)
-        columns = (column for series in every for column, value in enumerate(series.values) if value is not None)
-        return max(columns, default=None)
+        if self.of_requests:
+            return None
+        columns_with_value: list[int] = []
+        for series in (*self.bars, *self.lines):
+            columns_with_value += [column for column, value in enumerate(series.values) if value is not None]
+        return max(columns_with_value, default=None)
 
     @property
     def series(self) -> list[Series]:
         """The series that have a value in the visible period."""
-        every = (*self.bars, *self.failures, *self.lines)
-        return [series for series in every if series.values.count(None) < len(series.values)]
+        all_series = (*self.bars, *self.failures, *self.lines)
+        return [series for series in all_series if series.values.count(None) < len(series.values)]
 
 
 class TimePlot:
@@ -112,22 +122,34 @@ class ThroughputPlot(TimePlot):
         return not view.is_without_load
 
     def plot(self, view: PlotView) -> Plot:
-        def rates(count: Callable[[RequestColumn], float], *, warmup: bool = False) -> ColumnValues:
-            columns = (column if column and column.warmup is warmup else None for column in view.requests)
-            return [count(column) / column.loaded_s if column else None for column in columns]
-
+        write_rates: list[float | None] = [None] * len(view.requests)
+        read_rates = write_rates.copy()
+        warmup_rates = write_rates.copy()
+        for cell, column in enumerate(view.requests):
+            if column is None:
+                continue
+            if column.warmup:
+                warmup_rates[cell] = (column.reads + column.writes) / column.loaded_s
+            else:
+                write_rates[cell] = column.writes / column.loaded_s
+                read_rates[cell] = column.reads / column.loaded_s
         bars = (
-            Series("writes", "writes", rates(lambda column: column.writes)),
-            Series("reads", "reads", rates(lambda column: column.reads)),
-            Series("warm-up", "dim", rates(lambda column: column.reads + column.writes, warmup=True)),
+            Series("writes", role="writes", values=write_rates),
+            Series("reads", role="reads", values=read_rates),
+            Series("warm-up", role="dim", values=warmup_rates),
         )
         failures = [
             Series(CAUSE_TEXT[cause], CAUSE_ROLES[cause], values, CAUSE_GLYPHS[cause])
             for cause, values in failure_rates(view.requests).items()
         ]
-        shown = [series for series in bars if any(series.values)]
-        title = "throughput" if self.rate else "throughput · requests/s"
-        return Plot(title, bars=shown, failures=failures, headline=self.rate, gaps=view.request_gaps, of_requests=True)
+        return Plot(
+            "throughput" if self.rate else "throughput · requests/s",
+            bars=[series for series in bars if any(series.values)],
+            failures=failures,
+            headline=self.rate,
+            gaps=view.request_gaps,
+            of_requests=True,
+        )
 
 
 class LatencyPlot(TimePlot):
@@ -147,17 +169,21 @@ class LatencyPlot(TimePlot):
     def plot(self, view: PlotView) -> Plot:
         if self._idle_plot is not None and view.is_without_load:
             return self._idle_plot.plot(view)
-        latencies = [column and column.latencies_us for column in view.requests]
+        latencies_by_column = [column.latencies_us if column else None for column in view.requests]
 
-        def series(name: str) -> Series:
-            return Series(name, role=name, values=[getattr(us, name) / 1000 if us else None for us in latencies])
+        def percentile_series(name: str) -> Series:
+            """``name`` is a field of `ColumnLatencies`, and also the name of its colour."""
+            values_ms = [getattr(latencies, name) / 1000 if latencies else None for latencies in latencies_by_column]
+            return Series(name, role=name, values=values_ms)
 
-        percentiles = ("p95", "p99", "max") if self.all_percentiles else ("p99",)
+        line_names = ("p95", "p99", "max") if self.all_percentiles else ("p99",)
+        lines = [percentile_series(name) for name in line_names]
+        lines.append(Series(OLDEST_REQUEST, role="warn", values=_oldest_request_ages_ms(view)))
         return Plot(
             "latency" if self.p99 else "latency · ms, log",
-            bars=[series("p50")],
+            bars=[percentile_series("p50")],
             failures=_failed_waits_ms(view),
-            lines=(*map(series, percentiles), Series(OLDEST_REQUEST, "warn", _oldest_request_ages_ms(view))),
+            lines=tuple(lines),
             log_ms=True,
             headline=self.p99,
             gaps=view.request_gaps,
@@ -166,25 +192,31 @@ class LatencyPlot(TimePlot):
 
 
 def _oldest_request_ages_ms(view: PlotView) -> ColumnValues:
+    """Return the age that the oldest open request reached in each column, once it is `MIN_OPEN_AGE_S` old."""
     grid = view.grid
-    ages = list[float | None]([None] * view.grid.cells)
-    for sent, until in view.history.timeline.waits.open_requests:
-        if until > grid.start and sent < min(grid.end, view.axis.now):
-            for cell in grid.cells_of(sent + MIN_OPEN_AGE_S, min(until, view.axis.now)):
-                age_s = min(grid.start + (cell + 1) * grid.cell_s, until) - sent
-                ages[cell] = max(age_s * 1000, ages[cell] or 0.0)
-    return ages
+    now = view.axis.now
+    ages_ms: list[float | None] = [None] * grid.cells
+    for sent, open_until in view.history.timeline.waits.open_requests:
+        if open_until > grid.start and sent < min(grid.end, now):
+            for cell in grid.cells_of(sent + MIN_OPEN_AGE_S, min(open_until, now)):
+                cell_end = grid.start + (cell + 1) * grid.cell_s
+                age_s = min(cell_end, open_until) - sent
+                ages_ms[cell] = max(age_s * 1000, ages_ms[cell] or 0.0)
+    return ages_ms
 
 
 def _failed_waits_ms(view: PlotView) -> list[Series]:
-    """Return a series per cause. They have no names, since the legend of the throughput has them."""
+    """Return a series per cause, with the longest wait of a failed request in each column. The series have no names,
+    since the throughput's legend already explains their glyphs."""
     grid = view.grid
-    waits = dict[Cause, list[float | None]]()
+    waits_by_cause: dict[Cause, list[float | None]] = {}
     for at, cause, waited_ms in view.history.timeline.waits.failures_between(grid.start, min(grid.end, view.axis.now)):
-        values = waits.get(cause) or waits.setdefault(cause, [None] * grid.cells)
+        if cause not in waits_by_cause:
+            waits_by_cause[cause] = [None] * grid.cells
+        waits_ms = waits_by_cause[cause]
         cell = min(grid.cell_at(at), grid.cells - 1)
-        values[cell] = max(waited_ms, values[cell] or 0.0)
-    return [Series("", CAUSE_ROLES[cause], values, CAUSE_GLYPHS[cause]) for cause, values in waits.items()]
+        waits_ms[cell] = max(waited_ms, waits_ms[cell] or 0.0)
+    return [Series("", CAUSE_ROLES[cause], waits_ms, CAUSE_GLYPHS[cause]) for cause, waits_ms in waits_by_cause.items()]
 
 
 class StreamPlot(TimePlot):
@@ -194,33 +226,47 @@ class StreamPlot(TimePlot):
         self._definition = definition
 
     def plot(self, view: PlotView) -> Plot:
-        latencies = self._definition.latencies
         axis = view.axis
-        samples = [
-            sample
-            for sample in view.history.timeline.streams
-            if axis.start <= (sample.start + sample.end) / 2 <= axis.end
-        ]
-        lines = [
-            Series(
-                view.names(node),
-                member_role(place),
-                view.grid.peaks((sample.start, sample.end, latencies(sample).get(node)) for sample in samples),
-            )
-            for place, node in enumerate(sorted({node for sample in samples for node in latencies(sample)}))
-        ]
-        status = next(filter(None, map(self._definition.status, reversed(samples))), "")
-        title = " · ".join(filter(None, (f"{self._definition.title} (max, ms)", status)))
-        # each write should have an event, whereas leases are renewed only now and then
-        sampled = view.grid.peaks(
-            (sample.start, sample.end, 1.0) for sample in samples if self._definition is WATCH_GRAPH
-        )
-        known = [
-            gap or (None if column is None else GapReason.STALL if is_sampled and column.writes else GapReason.NO_LOAD)
-            for gap, column, is_sampled in zip(view.request_gaps, view.requests, sampled, strict=True)
-        ]
-        gaps = reading_gaps(view.grid, [line.values for line in lines], axis.now, known)
-        return Plot(title, lines=lines, log_ms=True, gaps=gaps)
+        all_samples = view.history.timeline.streams
+        samples = [sample for sample in all_samples if axis.start <= (sample.start + sample.end) / 2 <= axis.end]
+        lines = self._line_per_node(view, samples)
+        gaps = reading_gaps(view.grid, [line.values for line in lines], axis.now, self._gap_reasons(view, samples))
+        return Plot(self._title(samples), lines=lines, log_ms=True, gaps=gaps)
+
+    def _line_per_node(self, view: PlotView, samples: Sequence[StreamSample]) -> list[Series]:
+        latency_by_node_in = self._definition.latencies
+        nodes: set[str] = set()
+        for sample in samples:
+            nodes.update(latency_by_node_in(sample))
+        lines = []
+        for place, node in enumerate(sorted(nodes)):
+            periods = ((sample.start, sample.end, latency_by_node_in(sample).get(node)) for sample in samples)
+            lines.append(Series(view.names(node), member_role(place), view.grid.peaks(periods)))
+        return lines
+
+    def _title(self, samples: Sequence[StreamSample]) -> str:
+        """Return the graph's name, with the latest status that a sample has."""
+        title = f"{self._definition.title} (max, ms)"
+        for sample in reversed(samples):
+            status = self._definition.status(sample)
+            if status:
+                return f"{title} · {status}"
+        return title
+
+    def _gap_reasons(self, view: PlotView, samples: Sequence[StreamSample]) -> ColumnGaps:
+        """Return for each column why it would be empty, if the load's requests tell."""
+        # Each write should have a watch event, so a missing one is a stall. Leases are renewed only now and then.
+        watch_samples = samples if self._definition is WATCH_GRAPH else ()
+        has_watchers_by_column = view.grid.peaks((sample.start, sample.end, 1.0) for sample in watch_samples)
+        reasons: list[GapReason | None] = []
+        for gap, column, has_watchers in zip(view.request_gaps, view.requests, has_watchers_by_column, strict=True):
+            if gap is not None or column is None:
+                reasons.append(gap)
+            elif has_watchers and column.writes:
+                reasons.append(GapReason.STALL)
+            else:
+                reasons.append(GapReason.NO_LOAD)
+        return reasons
 
 
 def stream_plots() -> dict[StreamGraphDefinition, TimePlot]:

@@ -1,6 +1,10 @@
 """Stacks the cluster's lanes and the graphs on one time axis, and draws downtime, stalls, faults, leader changes and
 the cursor through them. All rows share one `Grid`, so a moment is in the same column everywhere.
 
+From the top down, a picture has the lanes (single rows, such as one node's states over time), then each graph as a
+title and the rows of its series, and last the time axis. The margin at the left holds the lanes' labels and the graphs'
+ticks. A column of the grid is therefore ``margin`` columns further right in the picture.
+
 `TimeStack.picture` makes one redraw, in four steps:
 
 1. `RequestColumns` adds up the history's samples for each column of the grid.
@@ -13,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import accumulate, chain, islice, pairwise, repeat
+from itertools import accumulate
 
 from msgspec import structs
 
@@ -55,9 +59,10 @@ from confman_tui.tui.time_series.store import History
 MIN_GRAPH_ROWS = 3
 """The rows of the flattest graph, including its title."""
 _MAX_ROWS_WITHOUT_BARS = 5
-"""So flat a latency graph has only lines, since a bar and a line can't share a cell."""
+"""A latency graph of up to this height has only lines, since a bar and a line can't share a cell."""
 _GRAPH_WEIGHTS = (1.3, 1.0, 0.6)
-"""The shares of a load's graphs in the rows: by place, so that no graph moves when another one is replaced."""
+"""The relative heights of the first graphs in a stack that shows the load. They belong to the places, not to the
+graphs, so that no graph moves when another one is replaced."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,8 +96,8 @@ class TimeStack:
     def picture(
         self, axis: TimeAxis, history: History, names: NodeNames, size: tuple[int, int], cursor: int | None
     ) -> Picture:
-        """Lay out ``size`` (width, height) cells. ``cursor`` is the column to highlight, counted after the labels."""
-        if axis.view_key != self._last_view_key:
+        """Lay out ``size`` (width, height) cells. ``cursor`` is the column of the grid to highlight."""
+        if axis.view_key != self._last_view_key:  # the user has zoomed or scrolled
             self._last_view_key = axis.view_key
             self.reset_scales()
         width, height = size
@@ -101,53 +106,75 @@ class TimeStack:
         requests = self._requests.of(grid, history, axis.now)
         view = PlotView(axis, grid, history, names, requests, request_gaps(grid, requests, history, axis.now))
         self.view = view
+
         lanes = self.lanes.rows(view)[:height]
         rows = [text_cells(fit_label(label, margin), role) + cells for label, role, cells in lanes]
-        room = height - len(rows) - 1  # the last row is the time axis
+
+        rows_for_graphs = height - len(rows) - 1  # the last row is the time axis
         spec = GraphSpec(margin + grid.cells, height, layers=[])
-        plots = [plot for plot in self.plots if plot.is_relevant(view)] or self.plots
-        plots = plots[: max(room, 0) // MIN_GRAPH_ROWS]
         series_rows: list[int] = []
         gaps_by_row: dict[int, ColumnGaps] = {}
-        weights = list(islice(chain(_GRAPH_WEIGHTS if self.lanes.writes else (), repeat(1.0)), len(plots)))
-        for plot, plot_height in zip(plots, _share_rows(weights, room), strict=True):
-            graph = self._graph(plot, view, margin, plot_height, cursor)
+        for time_plot, graph_height in self._plots_with_heights(view, rows_for_graphs):
+            graph = self._lay_out_graph(time_plot, view, margin, graph_height, cursor)
             rows += graph.title
-            series_rows += range(len(rows), len(rows) + len(graph.rows))
+            first_series_row = len(rows)
             rows += graph.rows
-            gaps_by_row[len(rows) - 1] = graph.gaps
-            spec.layers += [structs.replace(layer, left=margin, bottom=height - len(rows)) for layer in graph.layers]
+            series_rows += range(first_series_row, len(rows))
+            gaps_by_row[len(rows) - 1] = graph.gaps  # they are marked in the graph's lowest row
+            rows_below = height - len(rows)
+            spec.layers += [structs.replace(layer, left=margin, bottom=rows_below) for layer in graph.layers]
+
         marks = _Marks(
             view, margin, lane_count=len(lanes), series_rows=series_rows, gaps_by_row=gaps_by_row, cursor=cursor
         )
         if self.lanes.only_node is not None:
             marks.stalls.clear()  # the users may be waiting for another node
         if self.lanes.runs:
-            marks.scenarios.clear()
-        node_lanes = marks.drawn_over_lanes(rows[: len(self.lanes.nodes(history))])
-        stalls = [columns for _, columns in marks.stalls] if series_rows else []
-        self.legend = legend_of_marks(view, node_lanes, stalls, gaps_by_row.values())
-        return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, marks.draw)
+            marks.scenarios.clear()  # a lane names them
+        node_lane_count = len(self.lanes.nodes(history))
+        node_lanes = marks.drawn_over_lanes(rows[:node_lane_count])
+        stall_columns = [columns for _, columns in marks.stalls] if series_rows else []
+        self.legend = legend_of_marks(view, node_lanes, stall_columns, gaps_by_row.values())
 
-    def _graph(self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None) -> _LaidOutGraph:
-        plot = graph.plot(view)
+        if rows_for_graphs >= 0:  # otherwise the lanes have taken the last row too
+            rows.append(_time_axis_row(axis, grid, margin))
+        return Picture(rows, spec, marks.draw)
+
+    def _plots_with_heights(self, view: PlotView, rows: int) -> list[tuple[TimePlot, int]]:
+        """Choose the graphs that are relevant (or else all), as far as they fit into these rows, and their heights."""
+        relevant = [plot for plot in self.plots if plot.is_relevant(view)]
+        max_count = max(rows, 0) // MIN_GRAPH_ROWS
+        plots = (relevant or self.plots)[:max_count]
+        weights = list(_GRAPH_WEIGHTS[: len(plots)]) if self.lanes.writes else []
+        weights += [1.0] * (len(plots) - len(weights))
+        return list(zip(plots, _share_rows(weights, rows), strict=True))
+
+    def _lay_out_graph(
+        self, time_plot: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None
+    ) -> _LaidOutGraph:
+        plot = time_plot.plot(view)
         width = margin + view.grid.cells
         if plot.log_ms and height <= _MAX_ROWS_WITHOUT_BARS:
             plot = replace(plot, bars=(), lines=(*plot.bars, *plot.lines))
-        title = title_rows(plot, width, cursor, max_rows=max(height - (MIN_GRAPH_ROWS - 1), 1))
-        rows = height - len(title)
-        if not (plot.series or (plot.of_requests and any(view.requests))):
-            return _LaidOutGraph(title, placeholder_rows(graph.placeholders, width, rows))
-        scale = self._scales.setdefault((graph, plot.log_ms), PlotScale()).fit(plot, rows, view.axis.now)
+        min_series_rows = MIN_GRAPH_ROWS - 1
+        title = title_rows(plot, width, cursor, max_rows=max(height - min_series_rows, 1))
+        row_count = height - len(title)
+
+        has_content = bool(plot.series) or (plot.of_requests and any(view.requests))
+        if not has_content:
+            return _LaidOutGraph(title, placeholder_rows(time_plot.placeholders, width, row_count))
+        remembered_scale = self._scales.setdefault((time_plot, plot.log_ms), PlotScale())
+        scale = remembered_scale.fit(plot, row_count, view.axis.now)
         gaps = plot.gaps or reading_gaps(view.grid, [series.values for series in plot.series], view.axis.now)
-        return _LaidOutGraph(
-            title, tick_rows(scale, margin, width), list(layers_of(plot, scale, view.grid.cells)), gaps
-        )
+        rows = tick_rows(scale, margin, width)
+        layers = list(layers_of(plot, scale, view.grid.cells))
+        return _LaidOutGraph(title, rows, layers, gaps)
 
 
 class _Marks:
-    """What lies over one picture's lanes and series, but not over the titles. It is read from the history at once,
-    which goes on meanwhile."""
+    """What lies over one picture's lanes and series, but not over the titles: downtime, stalls, gaps, vertical lines
+    and labels. `draw` is called later, when the renderer has drawn the series. The history goes on meanwhile, so all
+    marks are read from it at once, and kept as columns of the picture."""
 
     def __init__(
         self,
@@ -160,46 +187,52 @@ class _Marks:
     ) -> None:
         grid = view.grid
         history = view.history
-
-        def columns(start: float, end: float) -> range:
-            cells = grid.cells_of(start, end)
-            return range(margin + cells.start, margin + cells.stop)
-
+        now = view.axis.now
         self._margin = margin
         self._lane_count = lane_count
         self._series_rows = series_rows
         self._gaps_by_row = gaps_by_row
-        self._downtimes = [columns(*period) for period in downtimes(grid, history, view.axis.now)]
-        stalls = history.timeline.waits.stalls_between(grid.start, min(grid.end, view.axis.now))
-        self.stalls = [(stall, columns(stall.start, min(stall.end, view.axis.now))) for stall in stalls]
-        lines = _vertical_lines(grid, history, cursor)
-        self._lines = [(margin + column, glyph, role) for column, glyph, role in lines if 0 <= column < grid.cells]
-        labels = {grid.cell_at(change.at): change.label for change in history.load_changes}
-        self._load_changes = [
-            MarkSpec(margin + column, (label,), "strong")
-            for column, label in labels.items()
-            if 0 <= column < grid.cells
-        ]
-        spans = history.scenarios(grid.start, grid.end)
-        # the title names a single run
-        spans = spans if view.axis.origin is None or len(spans) > 1 else ()
-        self.scenarios = [(span.name, columns(span.start, span.end or grid.end)) for span in spans]
+
+        def columns_of(start: float, end: float) -> range:
+            cells = grid.cells_of(start, end)
+            return range(margin + cells.start, margin + cells.stop)
+
+        self._downtimes = [columns_of(start, end) for start, end in downtimes(grid, history, now)]
+
+        stalls = history.timeline.waits.stalls_between(grid.start, min(grid.end, now))
+        self.stalls = [(stall, columns_of(stall.start, min(stall.end, now))) for stall in stalls]
+
+        self._lines: list[tuple[int, str, str]] = []
+        for cell, glyph, role in _vertical_lines(grid, history, cursor):
+            if 0 <= cell < grid.cells:
+                self._lines.append((margin + cell, glyph, role))
+
+        self._load_changes: list[MarkSpec] = []
+        latest_label_by_cell = {grid.cell_at(change.at): change.label for change in history.load_changes}
+        for cell, label in latest_label_by_cell.items():
+            if 0 <= cell < grid.cells:
+                self._load_changes.append(MarkSpec(margin + cell, (label,), "strong"))
+
+        scenarios = history.scenarios(grid.start, grid.end)
+        is_fitted_to_run = view.axis.origin is not None
+        if is_fitted_to_run and len(scenarios) <= 1:
+            scenarios = ()  # the title names that run
+        self.scenarios = [(span.name, columns_of(span.start, span.end or grid.end)) for span in scenarios]
 
     def draw(self, picture: list[Cells]) -> None:
-        graphs = [picture[row] for row in self._series_rows]
-        for name, columns in self.scenarios if graphs else ():
-            label = text_cells(f"{clean(name)} ", "dim")
-            if graphs[0][columns.start : columns.stop][: len(label)] == [BLANK] * len(label):
-                graphs[0][columns.start : columns.start + len(label)] = label
-        lanes = picture[: self._lane_count]
-        self._draw_downtimes(lanes + graphs)
+        """Draw the marks into the picture's rows; a later mark covers an earlier one."""
+        lane_rows = picture[: self._lane_count]
+        graph_rows = [picture[row] for row in self._series_rows]
+        if graph_rows:
+            self._write_scenario_names(graph_rows[0])
+        self._draw_downtimes(lane_rows + graph_rows)
         for stall, columns in self.stalls:
-            draw_stall(graphs, stall, columns)
+            draw_stall(graph_rows, stall, columns)
         for row, gaps in self._gaps_by_row.items():
             mark_gaps(picture[row], gaps, self._margin)
-        self._draw_lines(lanes + graphs)
-        if graphs and self._load_changes:
-            draw_load_changes(graphs, self._load_changes, self._margin)
+        self._draw_lines(lane_rows + graph_rows)
+        if graph_rows and self._load_changes:
+            draw_load_changes(graph_rows, self._load_changes, self._margin)
 
     def drawn_over_lanes(self, lanes: Sequence[Cells]) -> list[Cells]:
         """Return a copy of the lanes as they will look, without their labels."""
@@ -207,6 +240,14 @@ class _Marks:
         self._draw_downtimes(rows)
         self._draw_lines(rows)
         return [row[self._margin :] for row in rows]
+
+    def _write_scenario_names(self, row: Cells) -> None:
+        """Write each scenario's name at its start, if the name fits into its columns and covers nothing."""
+        for name, columns in self.scenarios:
+            label = text_cells(f"{clean(name)} ", "dim")
+            scenario_cells = row[columns.start : columns.stop]
+            if scenario_cells[: len(label)] == [BLANK] * len(label):
+                row[columns.start : columns.start + len(label)] = label
 
     def _draw_downtimes(self, rows: Sequence[Cells]) -> None:
         for columns in self._downtimes:
@@ -218,17 +259,24 @@ class _Marks:
 
 
 def _share_rows(weights: Sequence[float], rows: int) -> list[int]:
-    """Divide the rows between graphs by their weights; each gets at least `MIN_GRAPH_ROWS`."""
-    spare = rows - MIN_GRAPH_ROWS * len(weights)
-    sums = [0.0, *accumulate(weights)]
-    ends = [round(spare * weight / (sums[-1] or 1)) for weight in sums]
-    return [MIN_GRAPH_ROWS + end - start for start, end in pairwise(ends)]
+    """Give each graph `MIN_GRAPH_ROWS`, and divide the spare rows by the weights. The running total is rounded, not
+    each share, so that the heights add up to ``rows``."""
+    spare_rows = rows - MIN_GRAPH_ROWS * len(weights)
+    running_weights = list(accumulate(weights))
+    heights = []
+    given_before = 0
+    for running_weight in running_weights:
+        given = round(spare_rows * running_weight / running_weights[-1])
+        heights.append(MIN_GRAPH_ROWS + given - given_before)
+        given_before = given
+    return heights
 
 
 def _vertical_lines(grid: Grid, history: History, cursor: int | None) -> Iterator[tuple[int, str, str]]:
     """Yield (column, glyph, colour role) of each vertical line; a later line covers an earlier one."""
     for fault in history.timeline.faults_between(grid.start, grid.end):
-        yield grid.cell_after(fault.at), FAULT_LINE, "warn" if fault.kind in ALL_FAULTS else "dim"
+        role = "warn" if fault.kind in ALL_FAULTS else "dim"
+        yield grid.cell_after(fault.at), FAULT_LINE, role
     for change in history.timeline.roles.leader_changes(grid.start, grid.end):
         yield grid.cell_after(change.at) - 1, LEADER_LINE, "leader"
     if cursor is not None:
@@ -236,5 +284,9 @@ def _vertical_lines(grid: Grid, history: History, cursor: int | None) -> Iterato
 
 
 def _time_axis_row(axis: TimeAxis, grid: Grid, margin: int) -> Cells:
-    ticks = ((grid.cell_at(axis.start + offset_s), label) for offset_s, label in time_ticks(axis, grid.cells))
-    return axis_row([(margin + min(max(at, 0), grid.cells - 1), label) for at, label in ticks], margin + grid.cells)
+    ticks = []
+    for offset_s, label in time_ticks(axis, grid.cells):
+        cell = grid.cell_at(axis.start + offset_s)
+        cell_within_grid = min(max(cell, 0), grid.cells - 1)
+        ticks.append((margin + cell_within_grid, label))
+    return axis_row(ticks, margin + grid.cells)

@@ -1,4 +1,14 @@
-"""The main screen: composes and arranges the panes, and passes each `Frame` (the state to draw) to the visible ones."""
+"""The main screen: composes and arranges the panes, and passes each `Frame` (the state to draw) to the visible ones.
+
+All panes always exist, and the layout only sets their heights; a pane with no rows is hidden. That takes three steps:
+
+1. `_update_contents` sums up what there is to show, such as the number of nodes, as `Contents`.
+2. `update_layout` has `tui.layout` turn that and the terminal's size into a `LayoutPlan`: the rows of each pane.
+3. `_apply_plan` gives the widgets those sizes.
+
+The graphs that don't fit at once are divided into *pages*, which a key turns. On a small screen, the scenario table (or
+the menu, before the first run) is one more page, which takes the graphs' place.
+"""
 
 from __future__ import annotations
 
@@ -103,6 +113,7 @@ class Dashboard(ScreenWithPanes):
         self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
         self._table_rows = 0
         self._borrows_threshold_row = False
+        """Whether the thresholds need their row for now, although the session was started without any."""
         self._is_searching = False
         self._hides_search_graph = False
         """Whether the user has turned from the graph of a capacity search to the others."""
@@ -110,6 +121,7 @@ class Dashboard(ScreenWithPanes):
         self._results_to_show = 0
         self._is_before_first_run = False
         self._layout_inputs: object = None
+        """What the layout was last computed from, other than the terminal's size."""
 
     def compose(self) -> ComposeResult:
         yield self.header
@@ -148,9 +160,9 @@ class Dashboard(ScreenWithPanes):
     def table_is_a_page(self) -> bool:
         """Whether the scenario table can take the graphs' place: it is hidden, or too low for its rows."""
         plan = self.plan
-        if plan is None or not plan.graph_count or plan.side_column or self._read_only or self.maximised:
+        if plan is None or not plan.graph_count or plan.side_column:
             return False
-        if self._is_before_first_run:
+        if self._read_only or self.maximised or self._is_before_first_run:
             return False
         return not plan.table or self._table_rows > plan.visible_scenarios
 
@@ -193,47 +205,52 @@ class Dashboard(ScreenWithPanes):
 
     def toggle_percentiles(self) -> None:
         latency = self.graphs.latency
-        latency.all_percentiles ^= True
+        latency.all_percentiles = not latency.all_percentiles
         self.timeline.reset_scales()
         self.graphs.chosen = (latency,)
         self._hides_search_graph = self._is_searching
         self.update_layout(force=True)
 
     def update_layout(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
+        """Arrange the panes for this size, by default the terminal's. Only ``force`` applies an unchanged plan."""
         width = width or self.app.size.width
         height = height or self.app.size.height
-        wanted = plan_layout(width, height, self._contents)
+        plan = plan_layout(width, height, self._contents)
         if self._borrows_threshold_row:
-            wanted = with_borrowed_threshold_row(wanted)
-        shows_search = self._shows_search_graph(wanted)
-        if self._is_before_first_run and self.maximised is None:
-            wanted = before_first_run(wanted)
-        elif self.maximised is None:
-            with_results = with_room_for_results(wanted, self._results_to_show, height)
-            if not shows_search or with_results.graphs >= SEARCH_GRAPH_ROWS:
-                wanted = with_results
+            plan = with_borrowed_threshold_row(plan)
+        shows_search = self._shows_search_graph(plan)
+        if self.maximised is not None:
+            plan = with_maximised_pane(plan, self.maximised, width, height, self._contents)
+        elif self._is_before_first_run:
+            plan = before_first_run(plan)
         else:
-            wanted = with_maximised_pane(wanted, self.maximised, width, height, self._contents)
-        if wanted == self.plan and not force:
+            with_results = with_room_for_results(plan, self._results_to_show, height)
+            if not shows_search or with_results.graphs >= SEARCH_GRAPH_ROWS:
+                plan = with_results
+        if plan == self.plan and not force:
             return
-        self.plan = wanted
-        self.graphs.graphs_per_page = max(wanted.graph_count, 1)
+        self.plan = plan
+        self.graphs.graphs_per_page = max(plan.graph_count, 1)
         self.graphs.has_table_page = self.table_is_a_page
-        without_graphs = with_menu if self._is_before_first_run else with_table
-        if not self.graphs.current:
-            wanted = without_graphs(wanted)
-        elif shows_search:
-            wanted = with_search_graph(wanted)
         with self.app.batch_update():
-            self._apply_plan(wanted)
+            self._apply_plan(self._for_present_page(plan, shows_search=shows_search))
         self.post_message(self.LayoutChanged())
+
+    def _for_present_page(self, plan: LayoutPlan, *, shows_search: bool) -> LayoutPlan:
+        """Give the graphs' rows to what the present page shows: the menu, the table, or a capacity search's graph."""
+        if not self.graphs.current:
+            return with_menu(plan) if self._is_before_first_run else with_table(plan)
+        if shows_search:
+            return with_search_graph(plan)
+        return plan
 
     def _shows_search_graph(self, plan: LayoutPlan) -> bool:
         is_wanted = self._is_searching and not self._hides_search_graph and self.maximised is None
         return is_wanted and plan.graphs > READABLE_GRAPH_ROWS
 
-    def _apply_plan(self, layout: LayoutPlan) -> None:
-        rows = {
+    def _rows_by_pane(self, layout: LayoutPlan) -> dict[Widget, int]:
+        """Return the height of each pane and container. Without a cluster, only header and key bar have one."""
+        rows: dict[Widget, int] = {
             self.cards: 0 if self._contents.members else layout.cards,
             self.members: layout.cards if self._contents.members else 0,
             self.timeline: layout.timeline + layout.graphs,
@@ -251,10 +268,17 @@ class Dashboard(ScreenWithPanes):
         rows[self._picture] = (
             rows[self.timeline] + layout.search_graph + layout.verdict + layout.thresholds + layout.menu
         )
-        rows[self._body] = rows[self._picture] + (0 if layout.side_column else layout.table_and_log_rows)
+        rows[self._body] = rows[self._picture]
+        if not layout.side_column:  # the table and the log are below the picture, not beside it
+            rows[self._body] += layout.table_and_log_rows
         if self._is_offline:
             rows = dict.fromkeys(rows, 0)
-        for pane, height in {**rows, self.header: layout.header, self.key_bar: layout.key_bar}.items():
+        rows[self.header] = layout.header
+        rows[self.key_bar] = layout.key_bar
+        return rows
+
+    def _apply_plan(self, layout: LayoutPlan) -> None:
+        for pane, height in self._rows_by_pane(layout).items():
             if pane is self.focused and not height:
                 self.set_focus(None)  # or Textual would select something else
             pane.display = height > 0
@@ -276,12 +300,16 @@ class Dashboard(ScreenWithPanes):
     def _place_toasts(self, layout: LayoutPlan) -> None:
         """Let toasts cover old data on the left of the graphs, but neither the present nor the log."""
         self.set_class(self._body.display and not layout.menu, "notes-left")
-        under = layout.key_bar + layout.last_event + layout.running_row + layout.verdict + layout.thresholds
-        under += layout.search_graph if layout.graphs else 0
-        under += 0 if layout.side_column else layout.table_and_log_rows
-        under += max(self.app.size.height - layout.rows, 0)  # rows that are too few for a graph
+        rows_below = layout.key_bar
+        if not self._is_offline:
+            rows_below += layout.last_event + layout.running_row + layout.verdict + layout.thresholds
+            if layout.graphs:
+                rows_below += layout.search_graph
+            if not layout.side_column:
+                rows_below += layout.table_and_log_rows
+            rows_below += max(self.app.size.height - layout.rows, 0)  # left over, because they are too few for a graph
         for rack in self.query("ToastRack"):
-            rack.styles.margin = (0, 0, layout.key_bar if self._is_offline else under, 0)
+            rack.styles.margin = (0, 0, rows_below, 0)
 
     def show(self, frame: Frame, live: Frame, key_hints: tuple[KeyHint, ...]) -> None:
         """Update the text panes from ``frame``, which may be frozen. The header and offline panel show ``live``."""
@@ -293,9 +321,9 @@ class Dashboard(ScreenWithPanes):
         self.log_pane.offer_keys(hints.event_pane_keys(frame.state, self.focused_pane))
         if self.cards.display:
             self.cards.show(frame, self.plan.card_style)
-        lines = (self.verdict, self.threshold_row, self.running_row, self.last_event)
         self.table.show(frame)
-        for pane in (self.members, self.menu, self.log_pane, *lines):
+        one_line_panes = (self.verdict, self.threshold_row, self.running_row, self.last_event)
+        for pane in (self.members, self.menu, self.log_pane, *one_line_panes):
             if pane.display:
                 pane.show(frame)
         if self.offline.display:
@@ -313,20 +341,23 @@ class Dashboard(ScreenWithPanes):
         """Find out what there is to show, and arrange the panes anew if that has changed."""
         state = frame.state
         history = live.history
-        members = self._contents.members
-        if self._read_only and (health := state.health) is not None:
-            members = len(health.members)
+        member_count = self._contents.members
+        if self._read_only and state.health is not None:  # read-only monitoring lists the members in place of the cards
+            member_count = len(state.health.members)
         if self._is_before_first_run != live.is_before_first_run:
-            self._is_before_first_run = self.graphs.has_menu_page = live.is_before_first_run
+            self._is_before_first_run = live.is_before_first_run
+            self.graphs.has_menu_page = live.is_before_first_run
             self.graphs.chosen = None
         self.graphs.find_data(frame, live)
         self._is_offline = offline.is_offline(state)
         if self._is_offline:
             self.maximised = None
-        self._lanes.expects_reads |= state.is_replay and history.reads.has_reads
+        if state.is_replay and history.reads.has_reads:
+            self._lanes.expects_reads = True
         self._table_rows = state.table_row_count
         self._results_to_show = _results_to_show(state)
-        # no pane moves while the cluster of the next trial or sample starts
+        # A hunt or an experiment starts a new cluster for each step. No pane must move meanwhile, so what is not known
+        # yet is taken from the earlier step.
         earlier = self._contents if state.is_step_of_runner else Contents(0)
         self._contents = Contents(
             nodes=len(history.nodes) or earlier.nodes,
@@ -336,7 +367,7 @@ class Dashboard(ScreenWithPanes):
             node_metrics=history.metrics.has_metrics or earlier.node_metrics,
             thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
             read_only=self._read_only,
-            members=members,
+            members=member_count,
         )
         if self._is_searching != state.searching_capacity:
             self._is_searching = state.searching_capacity
@@ -378,12 +409,15 @@ def _run_in_view(frame: Frame, window: TimeWindow) -> Row | None:
         result = frame.selected_result
         return None if result is None else row_of_result(result)
     row = frame.state.last_ended_row
-    return row if row is not None and row.span == window.fitted_run[1:] else None
+    fitted_span = window.fitted_run[1:]  # (start, end)
+    return row if row is not None and row.span == fitted_span else None
 
 
 def _results_to_show(state: UiState) -> int:
-    """Return the table's rows that matter more than the graphs' height. During a run the graphs matter most, and a
-    single result fits in one line."""
+    """Return how many rows of the table should be visible, even if the graphs get lower for them.
+
+    That is none during a run, when the graphs matter most, and none for a single result, which fits in one line.
+    """
     if state.steps is not None and not state.steps.has_ended:
         return LIVE_STEP_ROWS
     is_queued = any(row.status is RowStatus.QUEUED for row in state.rows.values())

@@ -4,6 +4,8 @@
 - A reading, such as progress or a node's memory, is stored and waits for the next redraw.
 - Any other event may get a line in the log, and goes through `_apply_event`, `_apply_result_event` and
   `_apply_run_event` until one of them knows it. A second's sample ends up in the last.
+
+A *row* is a scenario's line in the dashboard's table. A *batch* is the scenarios that were started together.
 """
 
 from __future__ import annotations
@@ -106,16 +108,9 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         _apply_view(state, event)
         return event.news
     if isinstance(event, HealthChanged):
-        if state.watch_summary is not None:
-            state.watch_summary.health.add(event.health)
-        is_first = state.health is None
-        state.health = event.health
-        if not (is_first or event.news):
+        is_news = _apply_health(state, event)
+        if not is_news:
             return False
-        names = names_in(event.health)
-        if is_first or any(names.by_url.get(node, name) != name for node, name in state.names.by_url.items()):
-            state.log.rename_nodes(state.names | names)
-        state.names = names
     if _apply_reading(state, event):
         return False
     if isinstance(event, LogSourcesChanged):
@@ -129,9 +124,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         return True
     if isinstance(event, DowntimeDiagnosed):
         event = replace(event, diagnosis=state.own_logs.with_texts(event.diagnosis))
-    line = log_line_for(
-        with_shown_name(event, state), state.names, {election.origin for election in state.elections}, now
-    )
+    election_origins = {election.origin for election in state.elections}
+    line = log_line_for(with_shown_name(event, state), state.names, election_origins, now)
     if line is not None:
         state.log.add(line)
     state.event_count += 1
@@ -142,17 +136,35 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     return not isinstance(event, SampleRecorded)
 
 
+def _apply_health(state: UiState, event: HealthChanged) -> bool:
+    """Store the health, and return whether it is news. If so, take the members' names from it, also for the log."""
+    if state.watch_summary is not None:
+        state.watch_summary.health.add(event.health)
+    is_first = state.health is None
+    state.health = event.health
+    if not (is_first or event.news):
+        return False
+    new_names = names_in(event.health)
+    was_node_renamed = any(new_names.by_url.get(node, name) != name for node, name in state.names.by_url.items())
+    if is_first or was_node_renamed:
+        state.log.rename_nodes(state.names | new_names)
+    state.names = new_names
+    return True
+
+
 def _apply_log_sources(state: UiState, event: LogSourcesChanged) -> None:
-    known = state.own_logs
-    new = [source for source in event.sources if source.is_followed and source.node not in known.announced]
-    announced = known.announced.union(source.node for source in new)
-    state.own_logs = replace(known, sources=event.sources, saves_lines=event.saves_lines, announced=announced)
-    if new and not state.is_replay:
-        text = followed_logs_text(new, state.names, saves_lines=event.saves_lines)
+    """Store where the nodes' logs come from, and say once for each node that its log is followed."""
+    own_logs = state.own_logs
+    new_sources = [source for source in event.sources if source.is_followed and source.node not in own_logs.announced]
+    announced = own_logs.announced.union(source.node for source in new_sources)
+    state.own_logs = replace(own_logs, sources=event.sources, saves_lines=event.saves_lines, announced=announced)
+    if new_sources and not state.is_replay:
+        text = followed_logs_text(new_sources, state.names, saves_lines=event.saves_lines)
         state.log.add(LogLine(event.at, "·", clean(text), Topic.RUNS, Level.INFO, titles=("following the node logs",)))
 
 
 def _add_election_events(state: UiState, election: Election) -> bool:
+    """Update an election that was already recorded; return False if it is unknown."""
     if all(known.origin != election.origin for known in state.elections):
         return False
     state.log.add(election_line(election, state.names))
@@ -163,12 +175,13 @@ def _add_election_events(state: UiState, election: Election) -> bool:
 def _apply_view(state: UiState, event: ClusterChanged) -> None:
     state.view = as_shown(event.view)
     state.event_loop_lag_s = event.loop_lag_s
-    if state.crashed_nodes:
+    if state.crashed_nodes:  # forget the crash of each node that has responded since
         responded_at = {node.node: node.last_answer or 0.0 for node in event.view.nodes}
         state.crashed_nodes = {
             node: notice for node, notice in state.crashed_nodes.items() if responded_at.get(node, 0.0) <= notice.at
         }
-    if tuple(state.names.by_url) != (nodes := tuple(view.node for view in event.view.nodes)):
+    nodes = tuple(view.node for view in event.view.nodes)
+    if tuple(state.names.by_url) != nodes:
         state.names = NodeNames(display_names(nodes, state.health)) | state.chosen_names
 
 
@@ -200,14 +213,15 @@ def _apply_reading(state: UiState, event: Event) -> bool:
 
 
 def _end_series(state: UiState, series: RunSeries) -> None:
+    """Store the series. After a capacity search, show its best trial, since the last one has usually failed."""
     state.series = series
-    # the last trial of a search is usually one that failed
-    if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
-        best = series.points[at].results[0]
-        state.thresholds = best.thresholds
-        if (row := state.step_row) is not None:
-            row.rate = best.rate
-            row.end(best)
+    if series.capacity is None or series.capacity.best_trial_index is None:
+        return
+    best_trial = series.points[series.capacity.best_trial_index].results[0]
+    state.thresholds = best_trial.thresholds
+    if state.step_row is not None:
+        state.step_row.rate = best_trial.rate
+        state.step_row.end(best_trial)
 
 
 def _apply_event(state: UiState, event: Event) -> None:
@@ -225,7 +239,8 @@ def _apply_event(state: UiState, event: Event) -> None:
             _record_election(state, election)
         case ClusterRestarted(restart):
             state.log.add_restart(restart)
-            state.has_lost_keys_in_restart &= restart.settled_at is not None
+            if restart.settled_at is None:  # a new restart, of which no loss is known yet
+                state.has_lost_keys_in_restart = False
         case NoticeGiven(statement=statement) if statement is not None and statement.kind == KeysLostInRestart.kind:
             state.has_lost_keys_in_restart = True
         case LeftoversFound(namespaces):
@@ -246,10 +261,12 @@ def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
 
 
 def _record_election(state: UiState, election: Election) -> None:
+    """Add a finished election, or replace its earlier version. An election is identified by its ``origin`` time."""
     if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
         state.ongoing_election = None
-    others = [known for known in state.elections if known.origin != election.origin]
-    elections = sorted([*others, election], key=lambda known: known.origin)
+    elections = [known for known in state.elections if known.origin != election.origin]
+    elections.append(election)
+    elections.sort(key=lambda known: known.origin)
     state.elections = elections[-MAX_ELECTIONS:]
     state.elections_dropped += len(elections) - len(state.elections)
 
@@ -260,10 +277,11 @@ def _apply_result_event(state: UiState, event: Event) -> None:
             _replace_run(state, run)
         case LateWritesFound(name, keys=keys, is_amended=False) if state.last_result and state.last_result.name == name:
             _replace_run(state, amended_by_late_writes(state.last_result, keys))
-        case DrillRoundEnded(ended):
-            before = state.drill_rounds if state.drill_ended is None else ()
-            state.drill_rounds = (*before, ended)
-            state.drill_ended = None
+        case DrillRoundEnded(ended_round):
+            if state.drill_ended is not None:  # the rounds so far are those of the previous drill
+                state.drill_rounds = ()
+                state.drill_ended = None
+            state.drill_rounds = (*state.drill_rounds, ended_round)
         case DrillResult():
             state.drill_rounds = event.rounds
             state.drill_ended = replace(event, load=event.load or state.drill_row.result)
@@ -279,8 +297,11 @@ def _apply_result_event(state: UiState, event: Event) -> None:
 def _replace_run(state: UiState, run: ScenarioResult) -> None:
     """Show the run's new result wherever its old one is shown, by itself or as a part."""
     state.batch = replace(state.batch, results=tuple(with_run(result, run) for result in state.batch.results))
-    for row in filter(None, (*state.rows.values(), state.drill_row, state.step_row)):
-        if row.result is not None and (amended := with_run(row.result, run)) is not row.result:
+    for row in (*state.rows.values(), state.drill_row, state.step_row):
+        if row is None or row.result is None:
+            continue
+        amended = with_run(row.result, run)
+        if amended is not row.result:
             row.end(amended)
     if state.last_result is not None:
         state.last_result = with_run(state.last_result, run)
@@ -288,11 +309,13 @@ def _replace_run(state: UiState, run: ScenarioResult) -> None:
     if state.drill_ended is not None:
         state.drill_ended = with_run(state.drill_ended, run)
         state.drill_row.verdict = verdict_of(state.drill_ended)
-    state.series = state.series and with_run(state.series, run)
+    if state.series is not None:
+        state.series = with_run(state.series, run)
 
 
 def _start_run(state: UiState, event: ScenarioStarted) -> None:
-    name = state.running_scenario = event.name
+    name = event.name
+    state.running_scenario = name
     state.rate = event.rate
     state.last_result = None
     if not state.is_step_of_runner:
@@ -303,11 +326,15 @@ def _start_run(state: UiState, event: ScenarioStarted) -> None:
     if name in state.queued_scenarios:
         state.queued_scenarios.remove(name)
     state.step_row = None
-    if (row := state.row(name)) is None:
-        row = state.rows[name] = workload_row(event, state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")[0])
-    if event.step and state.lists_steps:
+    row = state.row(name)
+    if row is None:  # a workload or preset that runs for the first time
+        workload_keys = state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")
+        row = workload_row(event, workload_keys[0])
+        state.rows[name] = row
+    if event.step and state.lists_steps:  # a step of a series gets a row of its own, and the scenario's stays as it was
         _unmark_queued_rows(state, [name])
-        row = state.step_row = Row(row.scenario)
+        row = Row(row.scenario)
+        state.step_row = row
     row.start(event)
 
 
@@ -328,7 +355,8 @@ def _apply_run_event(state: UiState, event: Event) -> None:
         case UsersChanged(name, users=users) if (row := state.row(name)) is not None:
             row.changed_users = users
         case SampleRecorded(name, sample):
-            state.sample = sample if state.sample is None or has_a_rate(sample) else state.sample
+            if state.sample is None or has_a_rate(sample):
+                state.sample = sample
             state.generator_bound = event.limit
             if (row := state.row(name)) is not None:
                 row.add(sample)
@@ -341,7 +369,8 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             if (row := state.row(name)) is not None:
                 row.generator_bound = event.bound
         case ScenarioEnded(result):
-            state.running_scenario = state.rate = None
+            state.running_scenario = None
+            state.rate = None
             state.sample = None
             state.generator_bound = None
             state.last_result = result
@@ -358,7 +387,8 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     state.progress = None
     if event.phase is Phase.FINDING and event.nodes:
         state.chosen_names = NodeNames(dict(event.chosen_names))
-        state.names = state.chosen_names if event.chosen_names else state.names
+        if event.chosen_names:
+            state.names = state.chosen_names
     if event.phase is Phase.STARTING:
         state.view = None  # it was of other nodes, and would hide why these fail to start
     if event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL):
@@ -367,17 +397,23 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
         state.drill_rounds = ()
         state.drill_ended = None
     if event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED):
-        _unmark_queued_rows(state, state.queued_scenarios)
-        state.queued_scenarios = []
-        state.batch = replace(state.batch, finished=True)
-        state.running_scenario = state.rate = None
-        waiting = state.deferred_run
+        _finish_batch(state)
+        deferred_run = state.deferred_run
         state.deferred_run = None
-        if waiting is not None and event.phase is Phase.IDLE:
-            queue_scenarios(state, waiting.names)  # their turn has come
+        if deferred_run is not None and event.phase is Phase.IDLE:
+            queue_scenarios(state, deferred_run.names)  # their turn has come
+
+
+def _finish_batch(state: UiState) -> None:
+    _unmark_queued_rows(state, state.queued_scenarios)
+    state.queued_scenarios = []
+    state.batch = replace(state.batch, finished=True)
+    state.running_scenario = None
+    state.rate = None
 
 
 def _record_acknowledged_writes(state: UiState, event: WritesAcknowledged) -> None:
     state.open_downtime = event.open_window
     if event.counts:
-        state.last_ack = event.counts[-1][0]
+        latest_start, _count = event.counts[-1]
+        state.last_ack = latest_start

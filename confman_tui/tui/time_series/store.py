@@ -1,4 +1,7 @@
-"""Records the session's events for the charts, merging old ones. Times are epoch seconds (steady clock)."""
+"""`History` records the session's events for the graphs, and answers their queries about a period or a moment.
+
+Its memory is bounded: old samples are merged, and finally dropped. Times are epoch seconds on the steady clock.
+"""
 
 from __future__ import annotations
 
@@ -26,6 +29,11 @@ from confman_tui.tui.time_series.reads import ReadStore
 from confman_tui.tui.time_series.samples import HealthStore, SampleStore
 
 POLL_HISTORY_S = 600
+"""For how many seconds each node's slowest poll is kept."""
+_MAX_POLL_ENTRY_S = 2
+"""The longest time that one entry of a node's slowest polls is drawn for."""
+_INSTANT_S = 1e-3
+"""The length of the period that stands for a single moment in queries."""
 WARMUP = "warm-up"
 """The name under which a warm-up period is recorded in place of its scenario's name."""
 _LOAD_PHASES = (events.Phase.RUNNING, events.Phase.DRILL, events.Phase.STOPPING)
@@ -33,9 +41,12 @@ _LOAD_PHASES = (events.Phase.RUNNING, events.Phase.DRILL, events.Phase.STOPPING)
 
 @dataclass(frozen=True, slots=True)
 class ScenarioSpan:
+    """When a scenario, or its `WARMUP`, ran."""
+
     name: str
     start: float
     end: float | None
+    """None while it runs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +96,7 @@ class History:
         """The names that the program has given to its own nodes, which are known before their health is."""
         self.earliest_time: float | None = None
         self._cleared_at = cleared_at
+        """When recorded data was last discarded because new nodes started; 0 if that never happened."""
         self.timeline = RunTimeline()
         self.load_reported_until: float | None = None
         """While a load runs, the end of its latest sample or else its start; None at other times."""
@@ -159,21 +171,26 @@ class History:
                 self.inside_nodes.add_lines(lines)
 
     def _record_stream_graphs(self, second: StreamSample) -> None:
-        self.stream_graphs = () if second.silence_s is None else (WATCH_GRAPH,)
-        if second.alive is not None:
+        has_watchers = second.silence_s is not None
+        has_leases = second.alive is not None
+        self.stream_graphs = ()
+        if has_watchers:
+            self.stream_graphs += (WATCH_GRAPH,)
+        if has_leases:
             self.stream_graphs += (LEASE_GRAPH,)
 
     def _record_phase(self, event: events.PhaseChanged) -> None:
         if event.phase is events.Phase.STARTING:
             # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
-            cleared_at = self._cleared_at if self.earliest_time is None else event.at
-            self._begin_anew(cleared_at)
+            has_data = self.earliest_time is not None
+            self._begin_anew(cleared_at=event.at if has_data else self._cleared_at)
         elif event.phase not in _LOAD_PHASES:
             self.load_reported_until = None
         if event.chosen_names:
             self.chosen_names = dict(event.chosen_names)
 
     def copy(self) -> History:
+        """Return a history that later events don't change."""
         clone = copy(self)
         for name in ("timeline", "_samples", "_acks", "reads", "metrics", "health_store", "inside_nodes", "_scenarios"):
             setattr(clone, name, getattr(self, name).copy())
@@ -196,14 +213,21 @@ class History:
                 self._record_poll_latency(node.node, view.at, latency_s)
 
     def _record_poll_latency(self, node: str, at: float, latency_s: float | None) -> None:
-        polls = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), epoch_second=int(at)))
-        if int(at) > polls.epoch_second:
-            polls.max_by_second.append((polls.epoch_second, None if polls.had_no_response else polls.max_latency_s))
-            polls = self._polls[node] = _PollLatencies(polls.max_by_second, epoch_second=int(at))
+        """``latency_s`` is None for a poll without a response."""
+        second = int(at)
+        polls = self._polls.get(node)
+        if polls is None:
+            polls = _PollLatencies(deque(maxlen=POLL_HISTORY_S), epoch_second=second)
+        elif second > polls.epoch_second:  # finish the previous second, and begin this one
+            slowest_s = None if polls.had_no_response else polls.max_latency_s
+            polls.max_by_second.append((polls.epoch_second, slowest_s))
+            polls = _PollLatencies(polls.max_by_second, epoch_second=second)
+        self._polls[node] = polls
+
         if latency_s is None:
             polls.had_no_response = True
-        else:
-            polls.max_latency_s = latency_s if polls.max_latency_s is None else max(polls.max_latency_s, latency_s)
+        elif polls.max_latency_s is None or latency_s > polls.max_latency_s:
+            polls.max_latency_s = latency_s
 
     def _record_load_change(self, event: events.UsersChanged | events.RateChanged) -> None:
         if isinstance(event, events.UsersChanged):
@@ -213,35 +237,48 @@ class History:
         self.load_changes = (*self.load_changes, change)[-MAX_RECORDS:]
 
     def _record_scenario_start(self, event: events.ScenarioStarted) -> None:
-        begins = event.at + event.warmup_s
+        warmup_end = event.at + event.warmup_s
         if event.warmup_s:
-            self._scenarios.append(ScenarioSpan(WARMUP, event.at, begins))
-        self._scenarios.append(ScenarioSpan(event.shown_name, begins, None))
+            self._scenarios.append(ScenarioSpan(WARMUP, event.at, warmup_end))
+        self._scenarios.append(ScenarioSpan(event.shown_name, warmup_end, None))
 
     def _record_scenario_end(self, event: events.ScenarioEnded) -> None:
-        if self._scenarios and self._scenarios[-1].end is None:
-            span = self._scenarios.pop()
-            ended = event.result.outcome.ended
-            if ended > span.start:
-                self._scenarios.append(ScenarioSpan(span.name, span.start, ended))
-            elif self._scenarios and self._scenarios[-1].end == span.start and self._scenarios[-1].name == WARMUP:
-                self._scenarios.append(ScenarioSpan(WARMUP, self._scenarios.pop().start, ended))  # stopped in it
+        if not self._scenarios or self._scenarios[-1].end is not None:
+            return
+        scenario = self._scenarios.pop()
+        ended = event.result.outcome.ended
+        if ended > scenario.start:
+            self._scenarios.append(ScenarioSpan(scenario.name, scenario.start, ended))
+        elif self._scenarios:
+            # The run was stopped before its scenario began. Only its warm-up remains, if it had one, and ends early.
+            previous = self._scenarios[-1]
+            if previous.name == WARMUP and previous.end == scenario.start:
+                self._scenarios[-1] = ScenarioSpan(WARMUP, previous.start, ended)
 
     def last_minute_polls(self, node: str) -> tuple[float | None, ...]:
         """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""
         polls = self._polls.get(node)
-        return tuple(worst for _, worst in list(polls.max_by_second)[-60:]) if polls is not None else ()
+        if polls is None:
+            return ()
+        last_minute = list(polls.max_by_second)[-60:]
+        return tuple(slowest_s for _, slowest_s in last_minute)
 
     def slowest_polls(self, node: str, start: float, end: float) -> list[tuple[float, float, float]]:
-        """Return (start, end, slowest poll in seconds) of this period's seconds in which the node responded. Polls that
-        change nothing reach the TUI only at its redraws, so a second stands for the next one if that has none."""
+        """Return (start, end, slowest poll in seconds) of this period's seconds in which the node responded.
+
+        Polls that change nothing reach the TUI only at its redraws, so a second may have no entry. The entry before it
+        then covers both seconds.
+        """
         polls = self._polls.get(node)
-        seconds = [*polls.max_by_second, (polls.epoch_second, None)] if polls is not None else []
-        return [
-            (at, min(following, at + 2), worst)
-            for (at, worst), (following, _) in pairwise(seconds)
-            if worst is not None and start - 2 < at < end
-        ]
+        if polls is None:
+            return []
+        entries = list(polls.max_by_second)
+        entries.append((polls.epoch_second, None))  # the unfinished second only ends the last finished one
+        periods: list[tuple[float, float, float]] = []
+        for (second, slowest_s), (next_second, _) in pairwise(entries):
+            if slowest_s is not None and start - _MAX_POLL_ENTRY_S < second < end:
+                periods.append((second, min(next_second, second + _MAX_POLL_ENTRY_S), slowest_s))
+        return periods
 
     def samples(self, start: float, end: float) -> list[SecondsBucket]:
         """Return this period's request metrics: per second or, for old ones, per several seconds."""
@@ -266,19 +303,42 @@ class History:
 
     def moment_at(self, at: float, now: float) -> Moment:
         roles = self.timeline.roles
-        # Between two polls, the last one still applies.
-        known = roles.known_until is not None and at <= roles.known_until + 1.0
-        bucket = next(iter(self.samples(at, at + 1e-3)), None)
-        acks_per_s = sum(self.acks_per_cell(at - 0.5, width=0.5, cells=2))
-        if bucket is not None and bucket.writes_ok:
-            acks_per_s = bucket.writes_ok / max(bucket.seconds, 1e-3)
+        leader = None
+        term = None
+        states = {}
+        # For a second after the latest poll, that poll still applies.
+        if roles.known_until is not None and at <= roles.known_until + 1.0:
+            leader = roles.leader.at(at)
+            term = roles.term.at(at)
+            states = self._node_states_at(at)
+
+        acks_per_s, are_probe_writes = self._write_rate_at(at)
+        outages = self.timeline.outages(at, at + _INSTANT_S, now)
         return Moment(
             at=at,
-            leader=roles.leader.at(at) if known else None,
-            term=roles.term.at(at) if known else None,
-            states={node: role[0] for node in self.nodes if known and (role := roles.nodes.get(node, Track()).at(at))},
+            leader=leader,
+            term=term,
+            states=states,
             acks_per_s=acks_per_s,
-            outage=next((outage for outage in self.timeline.outages(at, at + 1e-3, now) if outage.start <= at), None),
+            outage=next((outage for outage in outages if outage.start <= at), None),
             faults=self.timeline.faults_between(at - 0.5, at + 0.5),
-            are_probe_writes=not self.scenarios(at - 0.5, at + 0.5) if bucket is None else not bucket.writes_ok,
+            are_probe_writes=are_probe_writes,
         )
+
+    def _node_states_at(self, at: float) -> dict[str, NodeState]:
+        states = {}
+        for node in self.nodes:
+            role = self.timeline.roles.nodes.get(node, Track()).at(at)
+            if role:
+                states[node] = role[0]
+        return states
+
+    def _write_rate_at(self, at: float) -> tuple[float, bool]:
+        """Return `Moment.acks_per_s` and `Moment.are_probe_writes`."""
+        buckets = self.samples(at, at + _INSTANT_S)
+        if buckets and buckets[0].writes_ok:
+            return buckets[0].writes_ok / max(buckets[0].seconds, _INSTANT_S), False
+        all_acks_per_s = sum(self.acks_per_cell(at - 0.5, width=0.5, cells=2))
+        # The load did not write if its sample says so, or if no scenario ran. Otherwise its sample is only missing.
+        are_probe_writes = bool(buckets) or not self.scenarios(at - 0.5, at + 0.5)
+        return all_acks_per_s, are_probe_writes

@@ -1,4 +1,8 @@
-"""What a node's card says: state, load, health, ping, resource use, metrics and last fault. `cards` lays it out."""
+"""What a node's card says: state, load, health, ping, resource use, metrics and last fault. `cards` lays it out.
+
+Most functions return `Part`s: pieces of a line, each with a rank that says how soon a narrow card drops it. A part
+without a rank is essential, and one with an empty text is not shown. "Ping" is the duration of the node's status poll.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.model import MemberHealth, Problem
 from confman_tui.cluster.injected_fault import BY_OTHERS
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
@@ -34,31 +38,36 @@ def sparkline(values: Sequence[float | None], width: int) -> str:
     """Return the last ``width`` values (seconds) as blocks, ``·`` for None, on a log scale so that a spike does not
     flatten the rest. The scale ends at the largest value, but not below 10 ms, so that noise stays flat."""
     shown = list(values)[-width:] if width > 0 else []
-    top = max([_SPARKLINE_MIN_TOP_S, *filter(None, shown)])
-    scale = (len(_SPARKLINE_GLYPHS) - 1) / math.log(top / _SPARKLINE_BOTTOM_S)
+    largest_s = max(filter(None, shown), default=0.0)
+    top_s = max(largest_s, _SPARKLINE_MIN_TOP_S)
+    highest_level = len(_SPARKLINE_GLYPHS) - 1
+    levels_per_log = highest_level / math.log(top_s / _SPARKLINE_BOTTOM_S)
     blocks = []
     for value in shown:
         if value is None:
             blocks.append("·")
             continue
-        height = round(math.log(max(value, _SPARKLINE_BOTTOM_S) / _SPARKLINE_BOTTOM_S) * scale)
-        blocks.append(_SPARKLINE_GLYPHS[min(height, len(_SPARKLINE_GLYPHS) - 1)])
+        times_bottom = max(value, _SPARKLINE_BOTTOM_S) / _SPARKLINE_BOTTOM_S
+        level = round(math.log(times_bottom) * levels_per_log)
+        blocks.append(_SPARKLINE_GLYPHS[min(level, highest_level)])
     return "".join(blocks).rjust(max(width, 0))
 
 
 def cpu_and_ping_line(frame: Frame, view: NodeView, width: int, theme: ThemeStyles) -> Content:
-    """Return the line in which the ping's sparkline, if it fits, stands between the word and the latest value."""
+    """Return a line such as ``cpu 4 % · ping █▃▂▆▅▅ 7.4 ms``. The CPU and the sparkline are there only if they fit."""
     cpu = cpu_text(frame, view.node)
     ping = ping_text(view)
-    start = f"{cpu} · " if cpu and len(f"{cpu} · {ping}") <= width else ""
+    has_room_for_cpu = bool(cpu) and len(f"{cpu} · {ping}") <= width
+    prefix = f"{cpu} · " if has_room_for_cpu else ""
     polls = frame.history.last_minute_polls(view.node)
     bars = sparkline(polls, min(len(polls), SPARKLINE_WIDTH))
-    if not bars or len(f"{start}{bars} {ping}") > width:
-        return Content.assemble((fit(start + ping, width), theme.dim))
-    return Content.assemble((f"{start}ping ", theme.dim), (bars, theme.faint), (f" {_ping_ms_text(view)}", theme.dim))
+    if not bars or len(f"{prefix}{bars} {ping}") > width:
+        return Content.assemble((fit(prefix + ping, width), theme.dim))
+    return Content.assemble((f"{prefix}ping ", theme.dim), (bars, theme.faint), (f" {_ping_ms_text(view)}", theme.dim))
 
 
 def failure_text(frame: Frame, view: NodeView) -> str:
+    """Return why the node has crashed or its polls fail; empty if it responds."""
     if view.state not in FAILED_STATES | REFUSAL_STATES:
         return ""
     notice = frame.state.crashed_nodes.get(view.node)
@@ -66,6 +75,7 @@ def failure_text(frame: Frame, view: NodeView) -> str:
 
 
 def has_unknown_role(view: NodeView, frame: Frame) -> bool:
+    """Return whether a seeming follower may be the leader, because the leader that the nodes name matches no member."""
     cluster = frame.state.view
     return view.state is NodeState.FOLLOWER and cluster is not None and cluster.unidentified_leader is not None
 
@@ -80,15 +90,16 @@ def status_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Part]
         return [Part("not polled yet", theme.dim)]
     load = card_load_parts(frame, view, theme)
     if view.state in FAILED_STATES | REFUSAL_STATES:
-        return [*_failure_parts(frame, view, theme), *load]
-    parts = [*load]
+        return _failure_parts(frame, view, theme) + load
+    parts = list(load)
     if not view.ready and view.state is not NodeState.NOT_READY:
         parts.append(Part("not ready", theme.warn, rank=PartRank.SECONDARY))
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
         leader = frame.state.names(view.names_leader)
         parts.append(Part(f"follows {leader}", theme.state(view.state), rank=PartRank.PRIMARY))
     if view.term is not None:
-        parts.append(Part(f"term {view.term}", theme.dim, rank=PartRank.SECONDARY if load else PartRank.PRIMARY))
+        term_rank = PartRank.SECONDARY if load else PartRank.PRIMARY
+        parts.append(Part(f"term {view.term}", theme.dim, rank=term_rank))
     parts += _health_parts(frame, view.node, theme)
     if view.since is not None and not load:
         parts.append(Part(f"since {numbers.time_of_day(view.since, decimals=0)}", theme.dim, rank=PartRank.SUPPORTING))
@@ -101,8 +112,10 @@ def _failure_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Par
     since = view.last_answer if is_silent and view.last_answer is not None else view.since
     if since is not None:
         duration = numbers.short_seconds(frame.now - since)
-        parts.append(Part(f"no response for {duration}" if is_silent else f"for {duration}", theme.state(view.state)))
-    if _repeats_error(frame, view.node):
+        text = f"no response for {duration}" if is_silent else f"for {duration}"
+        parts.append(Part(text, theme.state(view.state)))
+    _, problems = _health_of(frame, view.node)
+    if Problem.REPEATED_ERROR in problems:
         parts.append(_repeated_error_part(theme))
     if view.term is not None:
         term = f"term {view.term}"
@@ -115,12 +128,20 @@ def card_load_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Pa
     return [] if view.state in FAILED_STATES else load_parts(frame, view.node, theme)
 
 
+def _health_of(frame: Frame, node: str) -> tuple[MemberHealth | None, set[Problem]]:
+    """Return the node's health, if it is known, and the problems that were found with the node."""
+    health = frame.state.health
+    member = None if health is None else health.member(node)
+    if health is None or member is None:
+        return None, set()
+    return member, {finding.kind for finding in health.findings if finding.member == member.name}
+
+
 def problem_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     """Return what is wrong with a node besides its state, the worst first."""
-    health = frame.state.health
-    if health is None or (member := health.member(node)) is None:
+    member, problems = _health_of(frame, node)
+    if member is None:
         return []
-    problems = {finding.kind for finding in health.findings if finding.member == member.name}
     alarms = list(member.alarms or ())
     if member.evidence.conflict:
         alarms.append(member.evidence.conflict.label)
@@ -133,29 +154,30 @@ def problem_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     parts = [Part(alarm, f"bold {theme.alarm}") for alarm in alarms]
     if member.evidence.catching_up:
         parts.append(Part("catching up", theme.warn))
-    if _repeats_error(frame, node):
+    if Problem.REPEATED_ERROR in problems:
         parts.append(_repeated_error_part(theme))
     return parts
 
 
 def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     """Return alarms, replication lag and database size, where reported. In a narrow card, problems are dropped last."""
-    health = frame.state.health
-    if health is None or (member := health.member(node)) is None:
+    member, problems = _health_of(frame, node)
+    if member is None:
         return []
-    problems = {finding.kind for finding in health.findings if finding.member == member.name}
     parts = problem_parts(frame, node, theme)
-    readings = {
-        Problem.LAG: "" if member.lag_entries is None else f"lag {member.lag_entries:,}",
-        Problem.QUOTA: "" if member.db_bytes is None else f"db {format_size(member.db_bytes)}",
-    }
+
+    lag = "" if member.lag_entries is None else f"lag {member.lag_entries:,}"
+    if Problem.LAG in problems:
+        parts.append(Part(f"▲ {lag}", theme.warn))
+    else:
+        parts.append(Part(lag, theme.dim, rank=PartRank.SUPPORTING))
+
     if Problem.QUOTA in problems:
-        readings[Problem.QUOTA] = f"db {member.quota_share:.0%} full"
-    for problem, text in readings.items():
-        if problem in problems:
-            parts.append(Part(f"▲ {text}", theme.warn))
-        else:
-            parts.append(Part(text, theme.dim, rank=PartRank.SUPPORTING))
+        parts.append(Part(f"▲ db {member.quota_share:.0%} full", theme.warn))
+    else:
+        db_size = "" if member.db_bytes is None else f"db {format_size(member.db_bytes)}"
+        parts.append(Part(db_size, theme.dim, rank=PartRank.SUPPORTING))
+
     if Problem.SLOW_FSYNC in problems:
         parts.append(Part("▲ slow fsync", theme.warn, short="▲ fsync", short_rank=PartRank.SECONDARY))
     return parts
@@ -165,19 +187,14 @@ def _repeated_error_part(theme: ThemeStyles) -> Part:
     return Part("▲ repeats an error", theme.warn, short="▲ errors", short_rank=PartRank.SECONDARY)
 
 
-def _repeats_error(frame: Frame, node: str) -> bool:
-    health = frame.state.health
-    if health is None or (member := health.member(node)) is None:
-        return False
-    return any(finding.kind is Problem.REPEATED_ERROR and finding.member == member.name for finding in health.findings)
-
-
 def ping_text(view: NodeView) -> str:
     return f"ping {_ping_ms_text(view)}"
 
 
 def _ping_ms_text(view: NodeView) -> str:
-    return "—" if view.latency_s is None or view.state in FAILED_STATES else f"{view.latency_s * 1000:.1f} ms"
+    if view.latency_s is None or view.state in FAILED_STATES:
+        return "—"
+    return f"{view.latency_s * 1000:.1f} ms"
 
 
 def cpu_text(frame: Frame, node: str) -> str:
@@ -190,7 +207,9 @@ def cpu_text(frame: Frame, node: str) -> str:
 def usage_texts(frame: Frame, node: str) -> list[str]:
     """Return the memory and disk space of a node, as far as they are known."""
     usage = frame.state.node_usage.get(node)
-    sizes = () if usage is None else (("mem", usage.memory_bytes), ("disk", usage.disk_bytes))
+    if usage is None:
+        return []
+    sizes = (("mem", usage.memory_bytes), ("disk", usage.disk_bytes))
     return [f"{name} {steady_size_text(size)}" for name, size in sizes if size is not None]
 
 
@@ -200,24 +219,32 @@ def steady_size_text(size: int) -> str:
 
 
 def last_fault_part(frame: Frame, node: str, theme: ThemeStyles) -> Part:
-    """Return a fault that is in effect as a warning, and for a while the undo of one as a dim note."""
+    """Return the node's latest fault: as a warning while it is in effect, and for a while as a dim note once it was
+    undone. An undo, such as a restart, is recorded as a fault whose kind is not in `ALL_FAULTS`."""
     fault = frame.state.last_fault_by_node.get(node)
     if fault is None:
         return Part("")
-    ago = max(0.0, frame.now - fault.at)
-    is_in_effect = fault.kind in ALL_FAULTS
-    if not is_in_effect and ago > UNDONE_FAULT_DISPLAY_S:
+    age_s = max(0.0, frame.now - fault.at)
+    if fault.kind in ALL_FAULTS:
+        glyph = FAULT_GLYPH
+        style = f"bold {theme.warn}"
+    elif age_s <= UNDONE_FAULT_DISPLAY_S:
+        glyph = FAULT_UNDONE_GLYPH
+        style = theme.dim
+    else:
         return Part("")
+
+    text = f"{glyph} {PAST_TENSE[fault.kind]}"
     amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:
-        amount = f"from {frame.state.names(fault.peer)}"
-    done = PAST_TENSE[fault.kind] + (f" {amount}" if amount else "")
-    glyph = FAULT_GLYPH if is_in_effect else FAULT_UNDONE_GLYPH
-    by = "" if fault.by == BY_OTHERS else f" by {clean(fault.by, 20)}"
-    text = f"{glyph} {done}{by} {numbers.minutes_and_seconds(ago)} ago"
-    short = "losing" if fault.kind is FaultKind.LOSE else PAST_TENSE[fault.kind]
-    style = f"bold {theme.warn}" if is_in_effect else theme.dim
-    return Part(text, style, rank=PartRank.SUPPORTING, short=f"{glyph} {short}")
+        text += f" from {frame.state.names(fault.peer)}"
+    elif amount:
+        text += f" {amount}"
+    if fault.by != BY_OTHERS:
+        text += f" by {clean(fault.by, 20)}"
+    text += f" {numbers.minutes_and_seconds(age_s)} ago"
+    short_word = "losing" if fault.kind is FaultKind.LOSE else PAST_TENSE[fault.kind]
+    return Part(text, style, rank=PartRank.SUPPORTING, short=f"{glyph} {short_word}")
 
 
 def metrics_line(history: MetricsHistory, node: str, now: float, width: int, theme: ThemeStyles) -> Content | None:
@@ -229,24 +256,31 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, the
         return Content.assemble((fit(f"no metrics: {clean(latest.detail, 80)}", width), theme.dim))
     if not history.is_fresh(node, now):
         return None
-    current = history.current(node, now)
-    campaigns = numbers.counted(current.to_candidate, "campaign", grouped=False)
-    pre_votes = numbers.counted(current.pre_votes, "pre-vote", grouped=False)
-    slow_applies = numbers.counted(current.slow_applies, "slow apply", plural="slow applies", grouped=False)
-    is_apply_fast = (current.applies.mean_ms or 0.0) < _NOTABLE_APPLY_MS
+
+    activity = history.current(node, now)
+    is_apply_fast = (activity.applies.mean_ms or 0.0) < _NOTABLE_APPLY_MS
+    apply_rank = PartRank.SUPPORTING if is_apply_fast else PartRank.SECONDARY
     parts = [
-        _durations_part("heartbeat", current.heartbeats, theme, rank=PartRank.ESSENTIAL),
-        _durations_part(
-            "apply", current.applies, theme, rank=PartRank.SUPPORTING if is_apply_fast else PartRank.SECONDARY
-        ),
-        _durations_part("fsync", current.flushes, theme, rank=PartRank.SECONDARY),
-        Part(f"{current.pending} pending" if current.pending else "", theme.dim, rank=PartRank.EXTRA),
-        Part(campaigns if current.to_candidate else "", theme.text, rank=PartRank.PRIMARY),
-        Part(pre_votes if current.pre_votes else "", theme.dim, rank=PartRank.CONTEXT),
-        Part("log compaction" if current.deleted_bytes else "", theme.dim, rank=PartRank.SUPPORTING),
-        Part(slow_applies if current.slow_applies else "", theme.text, rank=PartRank.SECONDARY),
+        _durations_part("heartbeat", activity.heartbeats, theme, rank=PartRank.ESSENTIAL),
+        _durations_part("apply", activity.applies, theme, rank=apply_rank),
+        _durations_part("fsync", activity.flushes, theme, rank=PartRank.SECONDARY),
     ]
-    return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
+    if activity.pending:
+        parts.append(Part(f"{activity.pending} pending", theme.dim, rank=PartRank.EXTRA))
+    if activity.to_candidate:
+        campaigns = numbers.counted(activity.to_candidate, "campaign", grouped=False)
+        parts.append(Part(campaigns, theme.text, rank=PartRank.PRIMARY))
+    if activity.pre_votes:
+        pre_votes = numbers.counted(activity.pre_votes, "pre-vote", grouped=False)
+        parts.append(Part(pre_votes, theme.dim, rank=PartRank.CONTEXT))
+    if activity.deleted_bytes:
+        parts.append(Part("log compaction", theme.dim, rank=PartRank.SUPPORTING))
+    if activity.slow_applies:
+        slow_applies = numbers.counted(activity.slow_applies, "slow apply", plural="slow applies", grouped=False)
+        parts.append(Part(slow_applies, theme.text, rank=PartRank.SECONDARY))
+    if not any(part.text for part in parts):
+        return None
+    return fit_line(width, parts, gap=" · ")
 
 
 def _durations_part(name: str, durations: Durations, theme: ThemeStyles, *, rank: PartRank) -> Part:

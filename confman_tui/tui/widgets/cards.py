@@ -7,7 +7,8 @@
     ★ node-1  LEADER  11.0 req/s  term 1        LINE: a line for each node
     ★ node-1 11/s                               CHIP: several nodes in a line
 
-`card_parts` has the words. A border or tooltip is set only when it changes, because Textual then repaints the card.
+`card_parts` has the words, mostly as `Part`s with a rank, by which `fit_line` shortens or drops them in a narrow card.
+A border or tooltip is set only when it changes, because Textual then repaints the card.
 """
 
 from __future__ import annotations
@@ -64,7 +65,7 @@ class NodeCard(Lines):
     def show(self, frame: Frame, style: CardStyle, *, is_selected: bool = False) -> None:
         self._is_selected = is_selected
         self._frame = frame
-        if style is not self.card_style or not self.classes:
+        if style is not self.card_style or not self.classes:  # a new card has no CSS class yet
             self.card_style = style
             self.set_class(style is CardStyle.FULL, "full")
             self.set_class(style is CardStyle.CHIP, "chip")
@@ -81,37 +82,42 @@ class NodeCard(Lines):
         tooltip = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
         if has_unknown_role(view, frame):
             tooltip = f"{clean(self.node, 80)}: it names a leader that matches no member, and may be that leader itself"
-        if why := failure_text(frame, view):
-            tooltip += f". {why}"
+        failure = failure_text(frame, view)
+        if failure:
+            tooltip += f". {failure}"
         if str(self.tooltip) != tooltip:
             self.tooltip = Content(tooltip)
 
     def _update_border(self, frame: Frame) -> None:
         view = self._node_view(frame)
         theme = self.theme_styles
-        color = theme.state(view.state)
+        state_color = theme.state(view.state)
         stands_out = view.state not in (NodeState.FOLLOWER, NodeState.UNKNOWN)
-        title = Content.assemble((f" {_heading(view, frame)} ", f"bold {color if stands_out else theme.text}"))
-        if self._is_selected:
+
+        title_color = state_color if stands_out else theme.text
+        title = Content.assemble((f" {_heading(view, frame)} ", f"bold {title_color}"))
+        if self._is_selected:  # the mark takes the place of the leading blank
             title = Content.assemble(SELECTION_MARK, title[1:].stylize("reverse"))
         if self._title is None or not title.is_same(self._title):
             self._title = title
             self.border_title = title
+
         subtitle = self._subtitle_text(frame)
         if subtitle != self._subtitle:
             self._subtitle = subtitle
             self.border_subtitle = Content.assemble((subtitle, theme.dim))
-        border: tuple[EdgeType, str] | None = None
+
+        border: tuple[EdgeType, str] | None = None  # the stylesheet's
         if self._is_selected:
-            border = ("heavy", color if stands_out else theme.accent)
+            border = ("heavy", state_color if stands_out else theme.accent)
         elif stands_out:
-            border = ("round", color)
+            border = ("round", state_color)
         if border != self._border:
             self._border = border
             self.styles.border = border
 
     def _subtitle_text(self, frame: Frame) -> str:
-        """Return the node's resource use and, if that fits and its name does not give it, its address."""
+        """Return the node's resource use. Its address follows if there is room, unless the name is part of it."""
         usage = " · ".join(usage_texts(frame, self.node))
         address = node_display_name(self.node)
         if frame.state.names(self.node) in address:
@@ -122,9 +128,12 @@ class NodeCard(Lines):
         return both if cell_len(both) <= self.outer_size.width - BORDER_LABEL_MARGIN else usage
 
     def _node_view(self, frame: Frame) -> NodeView:
-        """Return the node's state. The frame lacks a node that has just left, or joined while the view is held."""
-        views = frame.state.view.nodes if frame.state.view is not None else ()
-        return next((view for view in views if view.node == self.node), None) or NodeView(self.node)
+        """Return the node's state. It is unknown if the node has just left, or has joined since the view was frozen."""
+        if frame.state.view is not None:
+            for view in frame.state.view.nodes:
+                if view.node == self.node:
+                    return view
+        return NodeView(self.node)
 
     def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         frame = self._frame
@@ -133,27 +142,36 @@ class NodeCard(Lines):
         view = self._node_view(frame)
         if self.card_style is CardStyle.FULL:
             return self._full_card_lines(frame, view, width, height, theme)
-        build = self._chip if self.card_style is CardStyle.CHIP else self._one_line_card
-        line = build(frame, view, width - len(SELECTION_MARK), theme)
+        line_width = width - len(SELECTION_MARK)
+        if self.card_style is CardStyle.CHIP:
+            line = self._chip(frame, view, line_width, theme)
+        else:
+            line = self._one_line_card(frame, view, line_width, theme)
         if not self._is_selected:
             return (Content.assemble(" ", line),)
-        return (Content.assemble(SELECTION_MARK, line.stylize("reverse", 0, len(_glyph_and_name(view, frame)))),)
+        name_end = len(_glyph_and_name(view, frame))
+        return (Content.assemble(SELECTION_MARK, line.stylize("reverse", 0, name_end)),)
 
     def _chip(self, frame: Frame, view: NodeView, width: int, theme: ThemeStyles) -> Content:
-        word = state_text(view, frame)
-        if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
-            word = clean(crash.word, 40)
-        color = theme.state(view.state)
-        # The glyph tells a leader from a follower, so those words give way to the load.
-        is_usual = view.state in (NodeState.LEADER, NodeState.FOLLOWER) and word == STATE_TEXT[view.state]
         name = _glyph_and_name(view, frame)
-        gives_way = is_usual or cell_len(f"{name} {word}") > width
-        word_rank = PartRank.SECONDARY if gives_way else PartRank.ESSENTIAL
-        parts = [Part(name, f"bold {color}"), Part(word, color, rank=word_rank)]
+        state_word = state_text(view, frame)
+        crash = frame.state.crashed_nodes.get(self.node)
+        if crash is not None and crash.word:
+            state_word = clean(crash.word, 40)
+
+        # The glyph tells a leader from a follower, so those two words are dropped before the load. Any other word
+        # stays, if it fits beside the name.
+        is_usual = view.state in (NodeState.LEADER, NodeState.FOLLOWER) and state_word == STATE_TEXT[view.state]
+        may_drop_word = is_usual or cell_len(f"{name} {state_word}") > width
+        word_rank = PartRank.SECONDARY if may_drop_word else PartRank.ESSENTIAL
+
+        color = theme.state(view.state)
+        parts = [Part(name, f"bold {color}"), Part(state_word, color, rank=word_rank)]
         if is_usual:
-            parts += problem_parts(frame, self.node, theme)[:1]
+            parts += problem_parts(frame, self.node, theme)[:1]  # the worst
         parts += card_load_parts(frame, view, theme)
-        if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
+        usage = frame.state.node_usage.get(self.node)
+        if usage is not None and usage.memory_bytes is not None:
             parts.append(Part(steady_size_text(usage.memory_bytes), theme.dim, rank=PartRank.SUPPORTING))
         return fit_line(width, parts, gap=" ")
 
@@ -168,8 +186,10 @@ class NodeCard(Lines):
         fault = _line_or_none(fault_part.text, fault_part.style, width)
         if height < 3:
             details = [fault or error or ping]
+        elif error and fault:
+            details = [error, fault]
         elif error:
-            details = [error, fault] if fault else [ping, error]
+            details = [ping, error]
         elif fault and height == 3:
             details = [ping, fault]
         else:
@@ -178,21 +198,23 @@ class NodeCard(Lines):
         return [status, *details, Content("")][:height]
 
     def _one_line_card(self, frame: Frame, view: NodeView, width: int, theme: ThemeStyles) -> Content:
-        head = _heading(view, frame)
+        heading = _heading(view, frame)
         if width >= ALIGNED_WIDTH:
-            head = pad(head, HEADING_WIDTH)
-        parts = [Part(head, f"bold {theme.state(view.state)}")]
-        # one rank down, so that the heading outlasts them all
-        parts += [replace(part, rank=part.rank + 1) for part in status_parts(frame, view, theme)]
-        if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
-            parts.append(Part(clean(notice.word), theme.text, rank=PartRank.SECONDARY))
-        parts.append(last_fault_part(frame, self.node, theme))
+            heading = pad(heading, HEADING_WIDTH)
+        left = [Part(heading, f"bold {theme.state(view.state)}")]
+        # each is made one rank less important, so that the heading is dropped last
+        left += [replace(part, rank=part.rank + 1) for part in status_parts(frame, view, theme)]
+        crash = frame.state.crashed_nodes.get(view.node)
+        if crash is not None:
+            left.append(Part(clean(crash.word), theme.text, rank=PartRank.SECONDARY))
+        left.append(last_fault_part(frame, self.node, theme))
+
         right = []
         if view.state not in FAILED_STATES:
             right = [Part(text, theme.dim, rank=PartRank.SUPPORTING) for text in usage_texts(frame, self.node)]
             right.append(Part(cpu_text(frame, self.node), theme.dim, rank=PartRank.EXTRA))
             right.append(Part(ping_text(view), theme.dim, rank=PartRank.CONTEXT))
-        return fit_line(width, parts, right)
+        return fit_line(width, left, right)
 
 
 def _line_or_none(text: str, style: str, width: int) -> Content | None:

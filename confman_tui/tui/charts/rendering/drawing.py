@@ -1,5 +1,18 @@
-"""Draws the series of every graph with plotext, in the renderer process. Its axes and ticks are off, and one unit is
-one cell, so that the series line up with the axes, lanes and marks that the TUI puts around them."""
+"""Draws the series of every graph with plotext, in the renderer process.
+
+plotext's axes and ticks are off, and one unit is one cell, so that the series line up with the axes, lanes and marks
+that the TUI puts around them. Rows count from the bottom, and the middle of a cell is (column + 0.5, row + 0.5).
+plotext calls a set of points a *signal*. A *role* is the name of a colour, which only the widget looks up.
+
+Lines are made of Braille dots, of which a cell has 2 columns and 4 rows. A bar is made of a *stem* of full blocks and a
+*cap*, the block of some eighths on top. A bar of 2.5 rows:
+
+    row 2   ▄   cap
+    row 1   █   stem
+    row 0   █   stem
+
+Several bars can share a column. All of them start at the graph's bottom, and the lower ones are in front.
+"""
 
 from __future__ import annotations
 
@@ -19,8 +32,13 @@ from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer, Point, Rows
 _ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
 _FIRST_ROLE_COLOR = 16
 """Role number n is passed through plotext as 256-colour index 16 + n; plotext treats lower ones as theme colours."""
-_DOTS = 4
+_DOT_ROWS = 4
 """The rows of Braille dots in a cell."""
+_LEFT_DOT = 0.25
+_RIGHT_DOT = 0.75
+"""Where the two columns of Braille dots are in a cell."""
+_ANSI_FOREGROUND = "38;5;"
+"""Begins the style sequence that sets the text's colour; the 256-colour index follows."""
 
 _BarPart = tuple[int, str]
 """The top of one series' bar, in eighths of a row above the picture's lower edge, and its colour role."""
@@ -31,14 +49,25 @@ def draw(spec: GraphSpec) -> Rows:
     canvas = _Canvas(spec.width, spec.height)
     _draw_bars(canvas, [layer for layer in spec.layers if layer.kind == "bars"])
     rows = canvas.finish()
+
     for layer in spec.layers:
         if layer.kind != "bars":
             _draw_line_or_points(canvas, layer)
-    for row, above in zip(rows, canvas.finish(), strict=True):
-        for column, cell in enumerate(above):
+    line_rows = canvas.finish()
+
+    for row, line_row in zip(rows, line_rows, strict=True):
+        for column, cell in enumerate(line_row):
             if cell != BLANK:
-                row[column] = drawn_over(row[column], *cell)
-    return [[("".join(map(itemgetter(0), run)), role) for role, run in groupby(row, itemgetter(1))] for row in rows]
+                glyph, role = cell
+                row[column] = drawn_over(row[column], glyph, role)
+    return [_pieces_of_text(row) for row in rows]
+
+
+def _pieces_of_text(row: Cells) -> list[tuple[str, str]]:
+    """Join neighbouring cells of the same role into (text, role)."""
+    glyph_of = itemgetter(0)
+    role_of = itemgetter(1)
+    return [("".join(map(glyph_of, cells)), role) for role, cells in groupby(row, role_of)]
 
 
 class _Canvas:
@@ -47,7 +76,7 @@ class _Canvas:
     def __init__(self, width: int, height: int) -> None:
         self._width = width
         self._height = height
-        self._roles: dict[str, int] = {}
+        self._role_numbers: dict[str, int] = {}
         self._markers: dict[Cell, Any] = {}
         self._is_empty = True
         plotext.terminal.limit(False, False)
@@ -60,14 +89,17 @@ class _Canvas:
         self._set_limits()
 
     def _set_limits(self) -> None:
-        for axis, cells in enumerate((self._width, self._height)):
+        for axis, cells in enumerate((self._width, self._height)):  # axis 0 is x, and 1 is y
             plotext.figure.ruler(axis, 0).lim(0, cells).alignment(lim="edge").ticks([])
 
     def signal(self, points: Sequence[Point], cells: Sequence[Cell]) -> Any:
         """Return a signal whose points have these (marker, colour role) pairs, which repeat if they are too few."""
-        for glyph, role in set(cells) - self._markers.keys():
-            color = _FIRST_ROLE_COLOR + self._roles.setdefault(role, len(self._roles))
-            self._markers[glyph, role] = plotext.marker(glyph, plotext.pixel(foreground=color))
+        new_cells = set(cells) - self._markers.keys()
+        for glyph, role in new_cells:
+            role_number = self._role_numbers.setdefault(role, len(self._role_numbers))
+            self._markers[glyph, role] = plotext.marker(
+                glyph, plotext.pixel(foreground=_FIRST_ROLE_COLOR + role_number)
+            )
         markers = [self._markers[cell] for cell in cells]
         return plotext.figure.signal([x for x, _ in points], [y for _, y in points], marker=markers)
 
@@ -83,44 +115,53 @@ class _Canvas:
         self._is_empty = True
         plotext.figure.clear.data()
         self._set_limits()
-        return ansi_to_rows(ansi, list(self._roles))
+        return ansi_to_rows(ansi, list(self._role_numbers))
 
 
 def _draw_bars(canvas: _Canvas, layers: Sequence[Layer]) -> None:
-    """Draw each bar as a stem of full blocks with an eighth block on top. Lower bars are in front of higher ones."""
-    bars = defaultdict[tuple[int, int], list[tuple[float, str]]](list)
+    """Draw the stems of all bars, from the back to the front, and then their caps."""
+    # A picture holds several graphs, each known by its bottom row. The key is (column, bottom).
+    bars_by_place: defaultdict[tuple[int, int], list[tuple[float, str]]] = defaultdict(list)
     for layer in layers:
         for column, height in filter(None, layer.points):
-            bars[layer.left + int(column), layer.bottom].append((height, layer.role))
-    stems = defaultdict[tuple[int, int, str], list[tuple[int, int]]](list)
+            bars_by_place[layer.left + int(column), layer.bottom].append((height, layer.role))
+
+    # Stems are drawn in groups. The key is (depth, bottom, role), where depth 0 is a column's highest bar, at the back.
+    stem_tops: defaultdict[tuple[int, int, str], list[tuple[int, int]]] = defaultdict(list)
     caps: dict[Point, Cell] = {}
-    for (column, bottom), heights in sorted(bars.items()):
-        parts = _bar_parts(heights, bottom)
+    for (column, bottom), bars in sorted(bars_by_place.items()):
+        parts = _bar_parts(bars, bottom)
         for depth, (top, role) in enumerate(reversed(parts)):
-            row, eighths = divmod(top, EIGHTHS)
-            if row > bottom:
-                stems[depth, bottom, role].append((column, row))
-            if eighths:
-                caps[column + 0.5, row + 0.5] = _cap(parts, row)
-    for (_, bottom, role), tops in sorted(stems.items()):
+            cap_row, cap_eighths = divmod(top, EIGHTHS)
+            if cap_row > bottom:
+                stem_tops[depth, bottom, role].append((column, cap_row))
+            if cap_eighths:
+                caps[column + 0.5, cap_row + 0.5] = _cap(parts, cap_row)
+
+    for (_depth, bottom, role), tops in sorted(stem_tops.items()):
         _draw_stems(canvas, tops, bottom, role)
     if caps:
         canvas.add(canvas.signal(list(caps), list(caps.values())))
 
 
 def _draw_stems(canvas: _Canvas, tops: Sequence[tuple[int, int]], bottom: int, role: str) -> None:
-    """Fill each (column, row) down to ``bottom``. Level neighbours share one line, since each point takes 40 µs."""
-    edges: list[Point] = []
-    joined_to_previous = []
-    for first, last, row in _level_stretches(tops):
-        edges.append((first + 0.5, row - 0.5))
-        if last > first:
-            joined_to_previous.append(len(edges))
-            edges.append((last + 0.5, row - 0.5))
-    block = [(BAR_GLYPHS[-1], role)]
-    signal = canvas.signal(edges, block).fill(canvas.signal([(x, bottom + 0.5) for x, _ in edges], block))
-    for index in joined_to_previous:
-        signal.line(index)
+    """Fill the cells below each (column, row), down to ``bottom``.
+
+    Each point takes plotext 40 µs. So neighbours of equal height get only two points, joined by a line, and plotext
+    fills the area below that line.
+    """
+    top_points: list[Point] = []
+    line_end_indexes = []
+    for first_column, last_column, row in _level_stretches(tops):
+        top_points.append((first_column + 0.5, row - 0.5))
+        if last_column > first_column:
+            line_end_indexes.append(len(top_points))
+            top_points.append((last_column + 0.5, row - 0.5))
+    bottom_points = [(x, bottom + 0.5) for x, _ in top_points]
+    full_block = [(BAR_GLYPHS[-1], role)]
+    signal = canvas.signal(top_points, full_block).fill(canvas.signal(bottom_points, full_block))
+    for index in line_end_indexes:
+        signal.line(index)  # joins this point to the previous one
     canvas.add(signal.density("full"))
 
 
@@ -137,62 +178,88 @@ def _level_stretches(tops: Sequence[tuple[int, int]]) -> Iterator[tuple[int, int
     yield first, last, row
 
 
-def _bar_parts(heights: list[tuple[float, str]], bottom: int) -> list[_BarPart]:
-    """Round a column's bars to eighths, lowest first. Each gets at least one, so that no value above zero vanishes."""
+def _bar_parts(bars: list[tuple[float, str]], bottom: int) -> list[_BarPart]:
+    """Round one column's bars, given as (height in rows, role), to eighths; the lowest comes first.
+
+    Each bar is made at least an eighth higher than the one before, so that no value above zero vanishes. But none grows
+    out of the row in which the highest bar really ends.
+    """
+    bars = sorted(bars, key=itemgetter(0))
+    greatest_height, _ = bars[-1]
+    max_top = max(math.ceil(greatest_height), 1) * EIGHTHS
     parts = []
     top = 0
-    for height, role in sorted(heights, key=itemgetter(0)):
+    for height, role in bars:
         top = max(round(height * EIGHTHS), top + 1)
-        parts.append((top, role))
-    limit = max(math.ceil(max(heights)[0]), 1) * EIGHTHS
-    return [(bottom * EIGHTHS + min(top, limit), role) for top, role in parts]
+        parts.append((bottom * EIGHTHS + min(top, max_top), role))
+    return parts
 
 
 def _cap(parts: Sequence[_BarPart], row: int) -> Cell:
-    """Return the cell in which a bar ends. It has only two colours, so a higher bar that also ends there is rounded to
-    the cell's top or takes the lower one's colour, whichever is closer to the truth."""
-    inside = [(min(top - row * EIGHTHS, EIGHTHS), role) for top, role in parts if top > row * EIGHTHS]
-    low, low_role = inside[0]
-    high, high_role = inside[-1]
+    """Return the cell in this row, in which one of the column's bars ends.
+
+    If a higher bar reaches into the cell too, it would need three colours: the two bars' and the background's. A cell
+    has only two, so the thinnest of the three stripes is given up. Example: with bars of 3 and 7 eighths, the empty
+    eighth is filled with the higher bar's colour.
+    """
+    row_bottom = row * EIGHTHS
+    eighths_in_row = [(min(top - row_bottom, EIGHTHS), role) for top, role in parts if top > row_bottom]
+    low, low_role = eighths_in_row[0]
+    high, high_role = eighths_in_row[-1]
     if low == high:
         return BAR_GLYPHS[low], low_role
-    if EIGHTHS - high <= min(low, high - low):
+    high_stripe = high - low
+    empty_stripe = EIGHTHS - high
+    if empty_stripe <= min(low, high_stripe):
         return BAR_GLYPHS[low], f"{low_role} on {high_role}"
-    return BAR_GLYPHS[high], low_role if 2 * low > high else high_role
+    thicker_role = low_role if low > high_stripe else high_role
+    return BAR_GLYPHS[high], thicker_role
 
 
 def _draw_line_or_points(canvas: _Canvas, layer: Layer) -> None:
-    given = list(_step_corners(layer.points)) if layer.kind == "steps" else layer.points
-    stretches = [list(filter(None, points)) for known, points in groupby(given, bool) if known]
-    points = [(layer.left + x, layer.bottom + y) for stretch in stretches for x, y in stretch]
+    layer_points = _step_corners(layer.points) if layer.kind == "steps" else layer.points
+    points: list[Point] = []
+    line_start_indexes = []
+    is_interrupted = True
+    for point in layer_points:
+        if point is None:
+            is_interrupted = True
+            continue
+        if is_interrupted:
+            line_start_indexes.append(len(points))
+            is_interrupted = False
+        x, y = point
+        points.append((layer.left + x, layer.bottom + y))
     if not points:
         return
+
     signal = canvas.signal(points, [(layer.glyph or "braille", layer.role)])
     if layer.kind != "points":
-        signal.lines(True)
-        first = 0
-        for stretch in stretches:
-            signal.line(first, False)
-            first += len(stretch)
+        signal.lines(True)  # joins each point to the previous one
+        for index in line_start_indexes:
+            signal.line(index, False)
     canvas.add(signal)
 
 
 def _step_corners(points: Sequence[Point | None]) -> Iterator[Point | None]:
-    """Yield the corners of a line that is level in each column, and is interrupted where a column is missing."""
+    """Yield the corners of a line that is level in each column, with None where a missing column interrupts it."""
     last_column: float | None = None
     last_level = 0.0
     for column, height in filter(None, points):
-        level = (int(height * _DOTS) + 0.5) / _DOTS
+        level = (int(height * _DOT_ROWS) + 0.5) / _DOT_ROWS  # the middle of its row of dots
         if last_column is None:
-            yield column + 0.25, level
-        elif column != last_column + 1:
-            yield from ((last_column + 0.75, last_level), None, (column + 0.25, level))
-        elif level != last_level:
-            yield from ((column + 0.25, last_level), (column + 0.25, level))
+            yield column + _LEFT_DOT, level
+        elif column != last_column + 1:  # end the line, and begin another
+            yield last_column + _RIGHT_DOT, last_level
+            yield None
+            yield column + _LEFT_DOT, level
+        elif level != last_level:  # a vertical step
+            yield column + _LEFT_DOT, last_level
+            yield column + _LEFT_DOT, level
         last_column = column
         last_level = level
     if last_column is not None:
-        yield last_column + 0.75, last_level
+        yield last_column + _RIGHT_DOT, last_level
 
 
 def ansi_to_rows(ansi: str, roles: Sequence[str]) -> list[Cells]:
@@ -201,10 +268,12 @@ def ansi_to_rows(ansi: str, roles: Sequence[str]) -> list[Cells]:
     for line in ansi.removesuffix("\n").split("\n"):
         row: Cells = []
         role = BLANK[1]
+        # The parts alternate: text, a sequence's parameters, text, and so on.
         for index, part in enumerate(_ANSI_STYLE_SEQUENCE.split(line)):
             if index % 2 == 0:
                 row += [BLANK if glyph == " " else (glyph, role) for glyph in part]
-            elif part.startswith("38;5;"):
-                role = roles[int(part[5:]) - _FIRST_ROLE_COLOR]
+            elif part.startswith(_ANSI_FOREGROUND):
+                color = int(part.removeprefix(_ANSI_FOREGROUND))
+                role = roles[color - _FIRST_ROLE_COLOR]
         rows.append(row)
     return rows

@@ -2,7 +2,10 @@
 
 A picture takes a round trip: `show_picture` sends its series to the renderer process, and `_on_series_drawn` paints the
 result. Newer pictures may come meanwhile, so the widget knows the latest picture, the series that it has requested, and
-the series that were last drawn. If only the cursor has moved, those still fit, and it paints at once.
+the series that were last drawn. If only the cursor has moved, the drawn series still fit, and it paints at once.
+
+A cell has a glyph and a *role*, such as ``p99`` or ``warn bold``, which the theme turns into a style. Painted rows hold
+the roles as numbers, and ``_styles`` has the style for each number, so a new theme needs no new picture.
 """
 
 from __future__ import annotations
@@ -38,7 +41,9 @@ _NO_SERIES_TEXT = " drawing … "
 _graph_numbers = count(1)
 
 
-class _Shown(NamedTuple):
+class _TitledPicture(NamedTuple):
+    """A picture with its border's titles, and the size of the widget for which it was laid out."""
+
     picture: Picture
     size: Size
     title: Sequence[TitlePart]
@@ -59,9 +64,12 @@ class ChartWidget(DirectCellsWidget):
         super().__init__(id=id)
         self._renderer = renderer
         self._key = f"graph-{next(_graph_numbers)}"
-        self._latest: _Shown | None = None
+        """Identifies this widget's requests to the renderer."""
+        self._latest: _TitledPicture | None = None
         self._requested: GraphSpec | None = None
+        """The series that the renderer has yet to deliver."""
         self._waits_since = 0.0
+        """When the wait for the renderer began, or it last delivered something."""
         self._drawn: _DrawnSeries | None = None
         self._painted_size: Size | None = None
         self._strip_cache = StripCache()
@@ -84,7 +92,9 @@ class ChartWidget(DirectCellsWidget):
         title = self._title
         subtitle = self._subtitle
         if title is not None and subtitle is not None:
-            self._title = self._subtitle = None
+            # Forget the titles, since `set_border_titles` skips those that it has shown already.
+            self._title = None
+            self._subtitle = None
             self.set_border_titles(title, subtitle)
 
     @property
@@ -99,46 +109,61 @@ class ChartWidget(DirectCellsWidget):
     def show_picture(self, picture: Picture, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
         """Show a picture with its border's titles. The previous one stays until the series are drawn, because parts of
         different pictures would not line up."""
-        shown = _Shown(picture, self.size, title, subtitle)
-        self._latest = shown
+        titled = _TitledPicture(picture, self.size, title, subtitle)
+        self._latest = titled
         spec = picture.spec
-        drawn = self._drawn if spec.layers else _DrawnSeries(spec, rows=[])
-        if drawn is not None and drawn.spec == spec:
+        ready_series = self._series_at_hand(spec)
+        if ready_series is not None:
             self._renderer.cancel(self._key)
             self._requested = None
-            self._paint(shown, drawn.rows)
+            self._paint(titled, ready_series)
             return
+
         if self._requested is None:
             self._waits_since = time.monotonic()
         if spec != self._requested:
             self._requested = spec
-            self._renderer.request(self._key, spec, partial(self._on_series_drawn, shown))
-        is_late = time.monotonic() - self._waits_since > MAX_SERIES_WAIT_S
-        if self._requested is not None and (is_late or self._painted_size != self.size):
-            self._paint(shown, series=None)
+            self._renderer.request(self._key, spec, partial(self._on_series_drawn, titled))
 
-    def _on_series_drawn(self, shown: _Shown, series: Rows) -> None:
-        self._drawn = _DrawnSeries(shown.picture.spec, series)
+        is_renderer_late = time.monotonic() - self._waits_since > MAX_SERIES_WAIT_S
+        is_still_waiting = self._requested is not None
+        if is_still_waiting and (is_renderer_late or self._painted_size != self.size):
+            self._paint(titled, series=None)
+
+    def _series_at_hand(self, spec: GraphSpec) -> Rows | None:
+        """Return the drawing of these series if it needs no renderer: there are none, or they were just drawn."""
+        if not spec.layers:
+            return []
+        if self._drawn is not None and self._drawn.spec == spec:
+            return self._drawn.rows
+        return None
+
+    def _on_series_drawn(self, titled: _TitledPicture, series: Rows) -> None:
+        """Paint the series into the picture that requested them or, if the latest picture has the same, into that."""
+        self._drawn = _DrawnSeries(titled.picture.spec, series)
         self._waits_since = time.monotonic()
-        if self._latest is not None and self._latest.picture.spec == shown.picture.spec:
-            shown = self._latest
+        if self._latest is not None and self._latest.picture.spec == titled.picture.spec:
+            titled = self._latest
             self._requested = None
-        if shown.size == self.size and self.is_attached:
-            self._paint(shown, series)
+        if titled.size == self.size and self.is_attached:
+            self._paint(titled, series)
 
-    def _paint(self, shown: _Shown, series: Rows | None) -> None:
+    def _paint(self, titled: _TitledPicture, series: Rows | None) -> None:
         """Write the cells that changed. ``series`` is None while the renderer has yet to draw them."""
-        rows = shown.picture.with_series(series or [])
-        if series is None and len(rows) > 1 and len(rows[-2]) > len(_NO_SERIES_TEXT):
-            write_text(rows[-2], (len(rows[-2]) - len(_NO_SERIES_TEXT)) // 2, _NO_SERIES_TEXT, "dim")
+        rows = titled.picture.with_series(series or [])
+        if series is None and len(rows) > 1:
+            row_above_axis = rows[-2]
+            spare_columns = len(row_above_axis) - len(_NO_SERIES_TEXT)
+            if spare_columns > 0:
+                write_text(row_above_axis, spare_columns // 2, _NO_SERIES_TEXT, "dim")
         self._rows = [row_of(with_whole_wide_glyphs(row), self.role_number) for row in rows]
-        self._painted_size = shown.size
-        changed = self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
-        if changed is None:
+        self._painted_size = titled.size
+        changed_regions = self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
+        if changed_regions is None:  # everything has changed
             super().refresh()
-        elif changed:
-            self.repaint(*changed)
-        self.set_border_titles(shown.title, shown.subtitle)
+        elif changed_regions:
+            self.repaint(*changed_regions)
+        self.set_border_titles(titled.title, titled.subtitle)
 
     def render_line(self, y: int) -> Strip:
         self.forget_dirty_regions()
@@ -152,6 +177,7 @@ class ChartWidget(DirectCellsWidget):
         return colors.get(role.split()[0], colors["text"])
 
     def _restyle(self) -> None:
+        """Give the painted rows new styles, if the theme or the widget's own style has changed."""
         if self._rows and self._last_style_cache_key != self._style_cache_key():
             self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
 
@@ -178,15 +204,20 @@ class ChartWidget(DirectCellsWidget):
 
     def parts_that_fit(self, parts: Sequence[TitlePart], gap: str) -> list[TitlePart]:
         """Return the first parts that have room in the border, with ``gap`` between them."""
-        shown: list[TitlePart] = []
-        room = self.outer_size.width - BORDER_LABEL_MARGIN + len(gap)
+        fitting: list[TitlePart] = []
+        free_columns = self.outer_size.width - BORDER_LABEL_MARGIN + len(gap)  # the first part needs no gap
         for text, role in parts:
-            if (room := room - cell_len(gap + text)) < 0:
+            free_columns -= cell_len(gap + text)
+            if free_columns < 0:
                 break
-            shown += (gap, ""), (text, role)
-        return shown[1:]
+            if fitting:
+                fitting.append((gap, ""))
+            fitting.append((text, role))
+        return fitting
 
     def set_border_titles(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
+        """Set the titles, and repaint only the border's row of each that has changed. Textual by itself would refresh
+        the whole widget."""
         is_new_title = tuple(title) != self._title
         is_new_subtitle = tuple(subtitle) != self._subtitle
         if not (is_new_title or is_new_subtitle):
@@ -202,16 +233,20 @@ class ChartWidget(DirectCellsWidget):
         if not self.is_attached:
             return
         width = self.outer_size.width
-        left, top = self.content_offset
+        left, top = self.content_offset  # regions count from the content's corner, so the border is at negative offsets
         if is_new_title:
             self.repaint(Region(-left, -top, width, 1))
         if is_new_subtitle:
             self.repaint(Region(-left, self.outer_size.height - top - 1, width, 1))
 
     def _border_content(self, parts: Sequence[TitlePart]) -> Content:
-        return Content.assemble(
-            *((text, VisualStyle.parse(self.color(role))) if role else text for text, role in parts)
-        )
+        pieces: list[str | tuple[str, VisualStyle]] = []
+        for text, role in parts:
+            if role:
+                pieces.append((text, VisualStyle.parse(self.color(role))))
+            else:
+                pieces.append(text)
+        return Content.assemble(*pieces)
 
     def refresh(self, *regions: Region, **options: Any) -> Self:
         if self._suppress_refresh:

@@ -1,4 +1,10 @@
-"""The cluster's timeline: the nodes' lanes and the graphs below them, with one time axis and one cursor."""
+"""The cluster's timeline: the nodes' lanes and the graphs below them, with one time axis and one cursor.
+
+`TimeStack` lays out the picture. This widget handles keys and the mouse, and words the titles in its border.
+
+The cursor has two sources. The mouse pointer marks a column, which stays in place as time passes. The arrow keys mark a
+time, which scrolls with the graphs. While the pointer is over the graphs, it wins.
+"""
 
 from __future__ import annotations
 
@@ -29,12 +35,18 @@ from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
 _MAX_NAMED_NODES = 2
-"""At the cursor, more nodes than these in one state are counted, so that the border has room for all."""
+"""If more nodes than this share a state at the cursor, the border gives their number in place of their names."""
 
 
 class _Period(NamedTuple):
+    """The part of the history that is shown."""
+
     axis: TimeAxis
     history: History
+
+
+def _clamp_column(column: int, last_column: int) -> int:
+    return min(max(column, 0), last_column)
 
 
 class ClusterTimeline(ChartWidget, can_focus=True):
@@ -88,8 +100,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def cursor_time(self) -> float | None:
         """The epoch time under the cursor or the mouse pointer; None without either."""
         grid = self._time_column_grid()
-        column = None if grid is None else self._cursor_column(grid)
-        return None if grid is None or column is None else grid.cell_midpoint_time(column)
+        if grid is None:
+            return None
+        column = self._cursor_column(grid)
+        return None if column is None else grid.cell_midpoint_time(column)
 
     def reset_scales(self) -> None:
         """Make the next drawing choose its vertical axes anew."""
@@ -105,24 +119,26 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._draw()
 
     def on_mouse_move(self, event: events.MouseMove) -> None:
-        offset = event.get_content_offset(self)
-        column = None if offset is None else offset.x - self._label_width()
-        if column is not None and column < 0:
-            column = None
+        column = self._column_under_pointer(event)
         if column != self._hovered_column:
             self._hovered_column = column
             self._draw()
 
     def on_click(self, event: events.Click) -> None:
-        offset = event.get_content_offset(self)
+        """Report the clicked time, and the downtime band that is drawn there, with a column's tolerance."""
+        column = self._column_under_pointer(event)
         grid = self._time_column_grid()
-        if offset is None or offset.x < self._label_width() or grid is None or self._period is None:
+        if column is None or grid is None or self._period is None:
             return
         axis, history = self._period
-        column = offset.x - self._label_width()
         at = grid.cell_midpoint_time(column)
-        bands = (band for band in downtimes(grid, history, axis.now) if column in grid.cells_of(*band))
-        start, end = next(bands, (at, at))
+        start = at
+        end = at
+        for band_start, band_end in downtimes(grid, history, axis.now):
+            if column in grid.cells_of(band_start, band_end):
+                start = band_start
+                end = band_end
+                break
         self.post_message(BandClicked(at, start - grid.cell_s, end + grid.cell_s))
 
     def on_leave(self) -> None:
@@ -139,23 +155,26 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self.action_scroll_time(0.1)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        has_cursor = self._cursor_time is not None or self._hovered_column is not None
-        return has_cursor or action != "drop_cursor"
+        """Without a cursor, leave the Escape key to the screen."""
+        if action == "drop_cursor":
+            return self._cursor_time is not None or self._hovered_column is not None
+        return True
 
     def action_move(self, cells: int) -> None:
-        """Move the time cursor by this many columns; negative is back in time."""
+        """Move the time cursor by this many columns; negative is back in time. A new cursor appears at the present."""
         grid = self._time_column_grid()
         if grid is None or self._period is None:
             return
         newest = min(grid.cell_at(self._period.axis.now), grid.cells - 1)
         current = self._cursor_column(grid)
-        target = newest if current is None else min(max(current + cells, 0), newest)
+        target = newest if current is None else _clamp_column(current + cells, newest)
         self._hovered_column = None
         self._cursor_time = grid.cell_midpoint_time(target)
         self._draw()
 
     def action_drop_cursor(self) -> None:
-        self._cursor_time = self._hovered_column = None
+        self._cursor_time = None
+        self._hovered_column = None
         self._draw()
 
     def action_scroll_time(self, window_fraction: float) -> None:
@@ -165,7 +184,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             self.post_message(self.ViewChanged())
 
     def action_zoom(self, zoom_in: bool) -> None:
-        if self._window.zoom_in() if zoom_in else self._window.zoom_out():
+        has_changed = self._window.zoom_in() if zoom_in else self._window.zoom_out()
+        if has_changed:
             self.post_message(self.ViewChanged())
 
     def action_live(self) -> None:
@@ -180,10 +200,20 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             return None
         return Grid.of(self._period.axis, max(self.size.width - self._label_width(), 1))
 
+    def _column_under_pointer(self, event: events.MouseEvent) -> int | None:
+        """Return the column of the time axis under the mouse pointer; None over the border or the labels."""
+        offset = event.get_content_offset(self)
+        if offset is None:
+            return None
+        column = offset.x - self._label_width()
+        return column if column >= 0 else None
+
     def _cursor_column(self, grid: Grid) -> int | None:
         if self._hovered_column is not None:
             return self._hovered_column if self._hovered_column < grid.cells else None
-        return None if self._cursor_time is None else min(max(grid.cell_at(self._cursor_time), 0), grid.cells - 1)
+        if self._cursor_time is None:
+            return None
+        return _clamp_column(grid.cell_at(self._cursor_time), grid.cells - 1)
 
     def _draw(self) -> None:
         if not self.is_drawable:
@@ -197,50 +227,71 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         picture = self._stack.picture(axis, history, self._names, self.size, cursor)
         assert self._stack.view is not None
         if cursor is None:
-            # blanks, since a dot is one of the glyphs
-            parts: Sequence[TitlePart] = self._stack.legend
-            gap = "  "
+            # separated by blanks, since a dot is one of the legend's glyphs
+            subtitle = self.parts_that_fit(self._stack.legend, "  ")
         else:
             moment = history.moment_at(grid.cell_midpoint_time(cursor), axis.now)
-            reason = self._stack.view.request_gaps[cursor] if self.lanes.writes else None
-            parts = self._subtitle_at_cursor(moment, reason, axis)
-            gap = " · "
-        title = f"cluster · {self._window.title}"
-        if self._window.shows_selection and (missing := history.missing_detail_text(axis.origin or axis.end)):
-            title = f"{missing} · {self._window.title}"
-        titles = [(title, "")]
-        if changes := len(history.timeline.roles.leader_changes(axis.start, axis.end)):
-            titles.append((counted(changes, "leader change", grouped=False), ""))
-        self.show_picture(picture, self.parts_that_fit(titles, " · ") or titles[:1], self.parts_that_fit(parts, gap))
+            gap_reason = self._stack.view.request_gaps[cursor] if self.lanes.writes else None
+            subtitle = self.parts_that_fit(self._subtitle_at_cursor(moment, gap_reason, axis), " · ")
+        self.show_picture(picture, self._title_of(axis, history), subtitle)
+
+    def _title_of(self, axis: TimeAxis, history: History) -> list[TitlePart]:
+        """Return the period's name, even if it is too long, and the number of leader changes if that fits."""
+        subject = "cluster"
+        if self._window.shows_selection:
+            subject = history.missing_detail_text(axis.origin or axis.end) or subject
+        parts = [(f"{subject} · {self._window.title}", "")]
+        leader_changes = history.timeline.roles.leader_changes(axis.start, axis.end)
+        if leader_changes:
+            parts.append((counted(len(leader_changes), "leader change", grouped=False), ""))
+        return self.parts_that_fit(parts, " · ") or parts[:1]
 
     def _subtitle_at_cursor(self, moment: Moment, gap: GapReason | None, axis: TimeAxis) -> list[TitlePart]:
+        """Describe the moment, with the most important part first: a narrow border drops the last ones."""
         when = format_clock(moment.at, tenths=True)
         if axis.origin is not None:
             when = f"{moment.at - axis.origin:.1f} s, {when}"
         parts: list[TitlePart] = [(when, "text bold")]
         parts += [(f"{FAULT_GLYPH} {fault.kind.value} {self._names(fault.node)}", "warn") for fault in moment.faults]
         if moment.states:
-            leads = "no leader known" if moment.leader is None else f"★ {self._names(moment.leader)} leads"
-            term = "" if moment.term is None else f", term {moment.term}"
-            parts.append((leads + term, "alarm" if moment.leader is None else "leader"))
-        if moment.outage is not None:
-            parts.append((f"write downtime {seconds(moment.outage.seconds)}", "alarm"))
-            if len(moment.outage.parts) > 1:
-                parts.append((moment.outage.why, "warn"))
-            if cause := outage_cause(moment.outage, self._names):
-                parts.append((clean(cause, 60), "warn"))
-        elif moment.acks_per_s >= 0.5:
-            unit = "probe writes/s" if moment.are_probe_writes else "writes/s"
-            parts.append((f"{moment.acks_per_s:.0f} {unit}", "good"))
+            parts.append(self._leader_part(moment))
+        parts += self._write_parts(moment)
         if gap is not None and gap is not GapReason.DOWNTIME:
             parts.append((gap.value, "warn" if gap is GapReason.STALL else "dim"))
         parts += [(text, "") for text in self._other_nodes_texts(moment)]
-        return parts if len(parts) > 1 else [*parts, ("no data", "dim")]
+        if len(parts) == 1:
+            parts.append(("no data", "dim"))
+        return parts
+
+    def _leader_part(self, moment: Moment) -> TitlePart:
+        term = "" if moment.term is None else f", term {moment.term}"
+        if moment.leader is None:
+            return f"no leader known{term}", "alarm"
+        return f"★ {self._names(moment.leader)} leads{term}", "leader"
+
+    def _write_parts(self, moment: Moment) -> Iterator[TitlePart]:
+        """Yield the write downtime and its cause or, if writes succeed, their rate."""
+        outage = moment.outage
+        if outage is not None:
+            yield f"write downtime {seconds(outage.seconds)}", "alarm"
+            if len(outage.parts) > 1:
+                yield outage.why, "warn"
+            cause = outage_cause(outage, self._names)
+            if cause:
+                yield clean(cause, 60), "warn"
+        elif moment.acks_per_s >= 0.5:
+            unit = "probe writes/s" if moment.are_probe_writes else "writes/s"
+            yield f"{moment.acks_per_s:.0f} {unit}", "good"
 
     def _other_nodes_texts(self, moment: Moment) -> Iterator[str]:
         """Yield the states of the nodes that do not lead, with the followers last."""
-        others = {node: state for node, state in moment.states.items() if node != moment.leader}
-        for state in sorted(dict.fromkeys(others.values()), key=lambda state: state is NodeState.FOLLOWER):
-            names = [self._names(node) for node in others if others[node] is state]
-            for name in names if len(names) <= _MAX_NAMED_NODES else [f"{len(names)} ×"]:
+        names_by_state: dict[NodeState, list[str]] = {}
+        for node, state in moment.states.items():
+            if node != moment.leader:
+                names_by_state.setdefault(state, []).append(self._names(node))
+        for state in sorted(names_by_state, key=lambda state: state is NodeState.FOLLOWER):
+            names = names_by_state[state]
+            if len(names) > _MAX_NAMED_NODES:
+                names = [f"{len(names)} ×"]
+            for name in names:
                 yield f"{STATE_GLYPHS[state]} {name} {STATE_TEXT[state]}"
