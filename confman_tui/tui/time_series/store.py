@@ -135,7 +135,7 @@ class History:
                 self.reads.add(event)
             case events.MetricsScraped(scrape):
                 self.metrics.add(scrape)
-            case events.NodesSampled() | events.GeneratorWatched() | events.UnsavedLinesRead():
+            case events.NodesSampled() | events.CpuUseSampled() | events.UnsavedLinesRead():
                 self._record_inside_nodes(event)
             case events.StreamsSampled(second):
                 self._record_stream_graphs(second)
@@ -160,12 +160,12 @@ class History:
             self.load_reported_until = sample.end
 
     def _record_inside_nodes(
-        self, event: events.NodesSampled | events.GeneratorWatched | events.UnsavedLinesRead
+        self, event: events.NodesSampled | events.CpuUseSampled | events.UnsavedLinesRead
     ) -> None:
         match event:
             case events.NodesSampled():
                 self.inside_nodes.add(event)
-            case events.GeneratorWatched(reading):
+            case events.CpuUseSampled(reading):
                 self.inside_nodes.add_cpu(reading.at - reading.seconds, reading.at, reading.node_cpu)
             case events.UnsavedLinesRead(lines):
                 self.inside_nodes.add_lines(lines)
