@@ -1,11 +1,20 @@
-"""Turns the command line of ``confman-tui ab``, or the dashboard's form, into the settings of its two sides."""
+"""Turns the command line of ``confman-tui ab``, or the dashboard's form, into the settings of its two sides.
+
+Each sample of an experiment is an ordinary headless run, or a drill round. So each side gets the flags of such a
+command, which are resolved like any command line: the *shared* flags, and those of the side's *variant*.
+
+Example: in ``ab old.toml new.toml --users 10``, both sides share ``--users 10``. A's variant adds
+``--launch old.toml``, and B's ``--launch new.toml``.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from math import inf
+from pathlib import Path
 from statistics import fmean
+from typing import NamedTuple
 
 from confman_tui.ab.build_files import FileDigests
 from confman_tui.ab.fingerprint import SideIdentity, differences_between, fingerprints_of
@@ -29,12 +38,22 @@ from confman_tui.settings.setting import ENV_PREFIX, PROGRAM
 from confman_tui.settings.sources.origins import Rank
 
 DEMO_WARMUP_S = 2.0
-_START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0
+# Rough times for the first estimate; later estimates use the samples' own times.
+_START_AND_STOP_S = 6.0
+_VERIFY_S = 1.5
+_DRILL_ROUND_S = 15.0
 _REQUEST_S = 0.01
-"""Rough times for the first estimate; later ones use the samples' own."""
+
 _SESSION_FLAGS = ("config", "output-dir", "label", "theme")
 _CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *CLUSTER_FLAGS)
 _USAGE = f"{PROGRAM} {AB} takes two builds or launch files, or one of them or --demo with --vary NAME=V1,V2"
+
+
+class _Variant(NamedTuple):
+    """What makes one side differ from the other."""
+
+    title: str
+    flags: Flags
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,80 +71,147 @@ class ExperimentPlan:
     def announcement(self) -> str:
         """The line that is shown first, with the estimated time."""
         experiment = self.experiment
-        loads, pairs = ", ".join(one.name for one in experiment.loads), experiment.planned_pairs
+        pairs = experiment.planned_pairs
+        loads = ", ".join(load.name for load in experiment.loads)
         total = estimated_time(2 * pairs * self.estimated_sample_s)
         text = f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
-        text += f"; fewer than {MIN_PAIRS} pairs give numbers but no answer" if pairs < MIN_PAIRS else ""
-        return f"{text}; {differences_text(experiment)}" if not experiment.differences else text
+        if pairs < MIN_PAIRS:
+            text += f"; fewer than {MIN_PAIRS} pairs give numbers but no answer"
+        if not experiment.differences:
+            text += f"; {differences_text(experiment)}"
+        return text
 
     @property
     def estimated_sample_s(self) -> float:
         settings = self.sides["A"].settings
-        rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
-        loads = [_estimated_load_s(settings, one) for one in _scenarios_of(settings)] or [rounds * _DRILL_ROUND_S]
-        return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in loads)
+        scenarios = _scenarios_of(settings)
+        if scenarios:
+            durations_s = [_estimated_load_s(settings, scenario) for scenario in scenarios]
+        else:
+            rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
+            durations_s = [rounds * _DRILL_ROUND_S]
+        return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in durations_s)
 
 
 def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
     """Plan the experiment that ``resolved`` describes, which came from these flags and variables. Raises UsageError."""
     settings = resolved.settings
     command = DRILL if "fault" in flags else BENCH
-    shared, variants = _shared_flags(resolved, flags, command), _variants(settings, flags)
+    shared_flags = _shared_flags(resolved, flags, command)
+    variant_a, variant_b = _variants(settings, flags)
+    varied_flags = {}  # --vary may also name an environment variable of the nodes
+    if settings.vary and settings.vary.name in BY_NAME:
+        varied_flags[settings.vary.name] = settings.vary.values
+
     sides = {}
-    for side, (_, own) in zip(SIDES, variants, strict=True):
-        variables = [*_as_list(shared.get("launch-env")), *_as_list(own.get("launch-env"))]
-        given = {**shared, **own, **({"launch-env": variables} if variables else {})}
-        sides[side] = resolve(command, given, environ, resolved.config_file)
-    varied = {settings.vary.name: settings.vary.values} if settings.vary and settings.vary.name in BY_NAME else {}
-    _refuse_without_effect([side.settings for side in sides.values()], varied)
-    warmup_s = None if "warmup" in (*flags, *varied) else max(map(_warmup_of, sides.values()))
-    sides = {side: replace(one, settings=_for_one_sample(one.settings, warmup_s)) for side, one in sides.items()}
-    if "demo-rtt" in varied and any(one.settings.demo_relay for one in sides.values()):
-        # otherwise the relay's own cost would count as an effect of the latency
-        sides = {side: replace(one, settings=replace(one.settings, demo_relay=True)) for side, one in sides.items()}
-    first, second = (side.settings for side in sides.values())
+    for side, variant in zip(SIDES, (variant_a, variant_b), strict=True):
+        sides[side] = resolve(command, _merged(shared_flags, variant.flags), environ, resolved.config_file)
+    _refuse_without_effect([side.settings for side in sides.values()], varied_flags)
+    sides = _for_samples(sides, flags, varied_flags)
+    settings_a = sides["A"].settings
+    settings_b = sides["B"].settings
+
     digests = FileDigests(settings.output_dir)
-    a, b = SideIdentity(first, digests), SideIdentity(second, digests)
-    differences = differences_between(a, b, varied)
-    sources = {one.launch_spec and one.launch_spec.source for one in (first, second)}
+    identity_a = SideIdentity(settings_a, digests)
+    identity_b = SideIdentity(settings_b, digests)
+    differences = differences_between(identity_a, identity_b, varied_flags)
     experiment = Experiment(
-        a=hide_in_own_text(variants[0][0]),
-        b=hide_in_own_text(variants[1][0]),
-        fingerprints=tuple(fingerprints_of(a, b, differences)),
+        a=hide_in_own_text(variant_a.title),
+        b=hide_in_own_text(variant_b.title),
+        fingerprints=tuple(fingerprints_of(identity_a, identity_b, differences)),
         differences=tuple(differences),
-        same_spec=settings.vary is None and len(sources) == 1,
-        loads=_measured_loads(first, second),
-        fault=settings.fault if first.traits.runs_fault_rounds else "",
-        warmup_s=max(first.warmup_s, second.warmup_s),
+        same_spec=settings.vary is None and _launch_source(settings_a) == _launch_source(settings_b),
+        loads=_measured_loads(settings_a, settings_b),
+        fault=settings.fault if settings_a.traits.runs_fault_rounds else "",
+        warmup_s=max(settings_a.warmup_s, settings_b.warmup_s),
         planned_pairs=settings.pairs,
         fail_on_worse=settings.fail_on == "worse",
     )
-    return ExperimentPlan(settings, sides, experiment, {"A": a, "B": b})
+    return ExperimentPlan(settings, sides, experiment, {"A": identity_a, "B": identity_b})
+
+
+def _merged(shared: Flags, own: Flags) -> Flags:
+    """Return a side's flags. Its own replace the shared ones, except that those of ``--launch-env`` are added."""
+    merged = {**shared, **own}
+    variables = _as_list(shared.get("launch-env")) + _as_list(own.get("launch-env"))
+    if variables:
+        merged["launch-env"] = variables
+    return merged
+
+
+def _for_samples(
+    sides: Mapping[SideName, ResolvedSettings], flags: Flags, varied_flags: Collection[str]
+) -> dict[SideName, ResolvedSettings]:
+    """Make each side's settings those of a single sample, with the same warm-up and relay on both sides."""
+    if "warmup" in flags or "warmup" in varied_flags:
+        common_warmup_s = None
+    else:
+        common_warmup_s = max(_warmup_of(side) for side in sides.values())
+    # if only one side had the relay, its own cost would count as an effect of the latency
+    both_need_relay = "demo-rtt" in varied_flags and any(side.settings.demo_relay for side in sides.values())
+
+    adjusted = {}
+    for name, side in sides.items():
+        settings = _for_one_sample(side.settings, common_warmup_s)
+        if both_need_relay:
+            settings = replace(settings, demo_relay=True)
+        adjusted[name] = replace(side, settings=settings)
+    return adjusted
+
+
+def _launch_source(settings: Settings) -> Path | None:
+    """Return the build or launch file; None for the demo cluster."""
+    return settings.launch_spec.source if settings.launch_spec else None
 
 
 def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tuple[Flags, tuple[str, ...]]:
     """Return the flags and builds of ``ab`` for the form's fields: ``A``, ``B`` and flags by name. An empty A is the
     demo cluster. The flags that describe the dashboard's own cluster carry over if A is that one. Raises UsageError."""
     typed = {name: text.strip() for name, text in texts.items() if text.strip()}
-    a, b = typed.pop("A", ""), typed.pop("B", "")
-    if (b and not a) or bool(b) == ("vary" in typed):
+    a = typed.pop("A", "")
+    b = typed.pop("B", "")
+    compares_builds = a and b and "vary" not in typed
+    varies_on_a = not b and "vary" in typed
+    if not (compares_builds or varies_on_a):
         raise UsageError("give either two builds or launch files as A and B, or a variable to vary on A")
-    is_own_cluster = a == dashboard_flags.get("launch", "") and bool(a or dashboard_flags.get("demo"))
-    kept = {*_SESSION_FLAGS, *(_CLUSTER_FLAGS if is_own_cluster else ())} - {typed.get("vary", "").partition("=")[0]}
-    flags = {name: value for name, value in dashboard_flags.items() if name in kept} | typed
+
+    carried_over = set(_SESSION_FLAGS)
+    if _is_dashboards_cluster(a, dashboard_flags):
+        carried_over.update(_CLUSTER_FLAGS)
+    varied_name = typed.get("vary", "").partition("=")[0]
+    carried_over.discard(varied_name)
+
+    flags = {name: value for name, value in dashboard_flags.items() if name in carried_over} | typed
     if "scenario" in typed:
         flags["scenario"] = [typed["scenario"]]
-    return flags if a else {**flags, "demo": True}, tuple(filter(None, (a, b)))
+    if not a:
+        flags["demo"] = True
+    builds = tuple(build for build in (a, b) if build)
+    return flags, builds
+
+
+def _is_dashboards_cluster(build: str, dashboard_flags: Flags) -> bool:
+    """Return whether the dashboard was started with this build or, for an empty one, with ``--demo``."""
+    if build != dashboard_flags.get("launch", ""):
+        return False
+    return bool(build or dashboard_flags.get("demo"))
 
 
 def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Flags:
+    """Return the flags that the samples of both sides get. Raises UsageError for one that doesn't fit ``command``."""
     if "context" in flags:
         raise UsageError(f"--context names a cluster of your own, but {AB} starts its clusters itself; leave it out")
     shared = {name: value for name, value in flags.items() if name in SAMPLE_FLAGS}
-    varied = [vary.name] if (vary := resolved.settings.vary) and vary.name in VARIABLE_FLAGS else []
-    # only an experiment gives a drill a warm-up
-    if unfit := [name for name in (*shared, *varied) if command not in BY_NAME[name].commands and name != "warmup"]:
-        raise UsageError(f"--{unfit[0]} does not apply with --fault, which makes each sample one drill round")
+
+    names = list(shared)
+    variation = resolved.settings.vary
+    if variation and variation.name in VARIABLE_FLAGS:
+        names.append(variation.name)
+    for name in names:
+        # only an experiment gives a drill a warm-up
+        if command not in BY_NAME[name].commands and name != "warmup":
+            raise UsageError(f"--{name} does not apply with --fault, which makes each sample one drill round")
+
     if COMMANDS[command].runs_fault_rounds:
         return shared
     if "max-unavailable" in shared:
@@ -135,48 +221,73 @@ def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Fla
     return {**shared, "headless": True, "read-only": False}
 
 
-def _variants(settings: Settings, flags: Flags) -> list[tuple[str, Flags]]:
-    """Return the title and the own flags of A and of B."""
-    specs, variation, is_demo = settings.words, settings.vary, bool(flags.get("demo"))
-    if len(specs) != (0 if is_demo else 1 if variation else 2):
+def _variants(settings: Settings, flags: Flags) -> list[_Variant]:
+    """Return the variant of A and that of B: two builds, or one build or the demo cluster with two varied values."""
+    builds = settings.words
+    variation = settings.vary
+    is_demo = bool(flags.get("demo"))
+    if is_demo:
+        expected_builds = 0
+    elif variation:
+        expected_builds = 1
+    else:
+        expected_builds = 2
+    if len(builds) != expected_builds:
         raise UsageError(_USAGE)
-    demo: tuple[str, Flags] = ("the demo cluster", {"demo-ports": "auto"})
-    bases: list[tuple[str, Flags]] = [(spec, {"launch": spec}) for spec in specs] or [demo]
+
+    if is_demo:
+        clusters = [_Variant("the demo cluster", {"demo-ports": "auto"})]
+    else:
+        clusters = [_Variant(build, {"launch": build}) for build in builds]
     if variation is None:
-        return [bases[0], bases[-1]]
-    (title, base), name = bases[0], variation.name
+        return [clusters[0], clusters[-1]]  # the demo cluster is compared with itself
+    _refuse_unfit_variation(variation.name, flags, is_demo=is_demo)
+    return [_with_value(clusters[0], variation.name, value) for value in variation.values]
+
+
+def _refuse_unfit_variation(name: str, flags: Flags, *, is_demo: bool) -> None:
+    """Raise UsageError unless ``--vary`` names a flag that can be varied, or a variable of launched nodes."""
     if name in flags:
         raise UsageError(f"--vary sets {name} on both sides, so leave --{name} out")
-    if name not in VARIABLE_FLAGS and (name.replace("_", "-") in BY_NAME or name.startswith(ENV_PREFIX)):
+    if name in VARIABLE_FLAGS:
+        return
+    if name.replace("_", "-") in BY_NAME or name.startswith(ENV_PREFIX):
         raise UsageError(f"--vary: {name} is a setting that can't be varied; these can: {', '.join(VARIABLE_FLAGS)}")
-    if is_demo and name not in VARIABLE_FLAGS:
+    if is_demo:
         raise UsageError(
             f"--vary: variables need a build or a launch file; with --demo, vary one of {', '.join(VARIABLE_FLAGS)}"
         )
-    return [
-        (
-            f"{title} with {name}={value if name in VARIABLE_FLAGS else shown_variable(name, value)}",
-            {**base, **({name: value} if name in VARIABLE_FLAGS else {"launch-env": [f"{name}={value}"]})},
-        )
-        for value in variation.values
-    ]
 
 
-def _refuse_without_effect(sides: list[Settings], varied: Mapping[str, object]) -> None:
-    """Raise UsageError if a varied parameter would change nothing in any load of either side."""
-    loads = [(side, load) for side in sides for load in _scenarios_of(side) or [side.drill_scenario]]
-    built_in = [load for _, load in loads if not load.workload.locustfile]
-    routings = {side.routing or load.workload.routing or Routing.HEALTHY for side, load in loads}
+def _with_value(cluster: _Variant, name: str, value: str) -> _Variant:
+    """Return the variant in which a flag, or a variable of the nodes, has this value."""
+    if name in VARIABLE_FLAGS:
+        return _Variant(f"{cluster.title} with {name}={value}", {**cluster.flags, name: value})
+    title = f"{cluster.title} with {name}={shown_variable(name, value)}"
+    return _Variant(title, {**cluster.flags, "launch-env": [f"{name}={value}"]})
+
+
+def _refuse_without_effect(sides: list[Settings], varied_flags: Collection[str]) -> None:
+    """Raise UsageError if a varied flag would change nothing in any load of either side."""
+    loads = []
+    routings = set()
+    for side in sides:
+        for load in _scenarios_of(side) or [side.drill_scenario]:
+            loads.append(load)
+            routings.add(side.routing or load.workload.routing or Routing.HEALTHY)
+    built_in = [load for load in loads if not load.workload.locustfile]
+
+    # for each flag, what it needs in order to have an effect, and whether that is there
     needs = {
-        "reads": ("a load that reads", any(load.target is Target.ANY for _, load in loads)),
+        "reads": ("a load that reads", any(load.target is Target.ANY for load in loads)),
         "consistency": ("a scenario or workload that reads", any(load.write_share < 1 for load in built_in)),
-        "writes": ("a load that writes", any(load.write_share for _, load in loads)),
+        "writes": ("a load that writes", any(load.write_share for load in loads)),
         "payload-kind": ("a scenario or workload that writes", any(load.write_share for load in built_in)),
         "keepalive": ("--routing round-robin or pinned", routings != {Routing.HEALTHY}),
     }
-    for name in varied.keys() & needs.keys():
-        if not needs[name][1]:
-            raise UsageError(f"--vary {name} would have no effect: it needs {needs[name][0]}")
+    for name, (need, is_met) in needs.items():
+        if name in varied_flags and not is_met:
+            raise UsageError(f"--vary {name} would have no effect: it needs {need}")
 
 
 def _as_list(value: object) -> list[str]:
@@ -218,17 +329,26 @@ def _estimated_load_s(settings: Settings, scenario: Scenario) -> float:
 
 
 def _scenarios_of(settings: Settings) -> list[Scenario]:
-    return [] if settings.traits.runs_fault_rounds else [settings.scenario(name) for name in settings.scenario_names]
+    """Return the scenarios that a sample runs; none for a drill."""
+    if settings.traits.runs_fault_rounds:
+        return []
+    return [settings.scenario(name) for name in settings.scenario_names]
 
 
 def _measured_loads(a: Settings, b: Settings) -> tuple[MeasuredLoad, ...]:
-    """Name each load as a run of it is named, with its number of users if both sides have the same."""
+    """Name each load as a run of it is named, with its number of users if both sides have the same.
+
+    A load's main metric is its throughput or, if the load itself sets the pace, its median latency.
+    """
     if a.traits.runs_fault_rounds:
         return (MeasuredLoad(DRILL_NAME, "without_writes_s"),)
-    scenarios, loads = _scenarios_of(a), []
-    names = [name_with_users(one.name, a.users or one.users) for one in scenarios]
-    for name, one in zip(names, scenarios, strict=True):
-        is_paced = a.rate or b.rate or one.rate or max(one.wait_s) > 0 or one.workload.locustfile
-        keeps_name = a.users != b.users or a.rate or b.rate or names.count(name) > 1
-        loads.append(MeasuredLoad(one.name if keeps_name else name, "p50_us" if is_paced else "rps"))
+    scenarios = _scenarios_of(a)
+    names_with_users = [name_with_users(scenario.name, a.users or scenario.users) for scenario in scenarios]
+    has_rate = a.rate or b.rate
+    loads = []
+    for scenario, with_users in zip(scenarios, names_with_users, strict=True):
+        is_ambiguous = names_with_users.count(with_users) > 1
+        name = scenario.name if a.users != b.users or has_rate or is_ambiguous else with_users
+        sets_pace = has_rate or scenario.rate or max(scenario.wait_s) > 0 or scenario.workload.locustfile
+        loads.append(MeasuredLoad(name, "p50_us" if sets_pace else "rps"))
     return tuple(loads)

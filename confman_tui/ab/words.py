@@ -24,7 +24,9 @@ LEGEND = (
 )
 TOO_FEW_PAIRS = "too few pairs to say"
 _SHORT_ANSWERS = {
-    **{kind: f"B is {kind}" for kind in (AnswerKind.BETTER, AnswerKind.WORSE, AnswerKind.MIXED)},
+    AnswerKind.BETTER: "B is better",
+    AnswerKind.WORSE: "B is worse",
+    AnswerKind.MIXED: "B is partly worse, partly better",
     AnswerKind.TOO_FEW: TOO_FEW_PAIRS,
     AnswerKind.NOT_COMPARED: TOO_FEW_PAIRS,
     AnswerKind.BOTH_FAILED: "both sides failed",
@@ -42,9 +44,11 @@ def answer_text(experiment: Experiment, answer: Answer, verdict: Verdict) -> str
     text = verdict_text(answer)
     if answer.worse and answer.better:
         text = f"B is worse than A in {metrics_text(answer.worse)}, but better in {metrics_text(answer.better)}"
-    elif changed := answer.worse or answer.better:
-        text = f"{text} in {metrics_text(changed)}"
-    return "; ".join(filter(None, (f"{text}, {pairs_text(experiment)}", doubt_text(answer, verdict))))
+    elif answer.worse or answer.better:
+        text += f" in {metrics_text(answer.worse or answer.better)}"
+    text += f", {pairs_text(experiment)}"
+    doubt = doubt_text(answer, verdict)
+    return f"{text}; {doubt}" if doubt else text
 
 
 def verdict_text(answer: Answer) -> str:
@@ -63,21 +67,31 @@ def pairs_text(experiment: Experiment) -> str:
 
 def doubt_text(answer: Answer, verdict: Verdict) -> str:
     """Return the verdict of an experiment that did not pass for a reason other than its answer; else nothing."""
-    already_said = (short_answer_text(answer), answer.failure and answer.failure.word)
-    return str(verdict) if verdict.exit_code and verdict.main_reason not in already_said else ""
+    if not verdict.exit_code:
+        return ""
+    failure_word = answer.failure.word if answer.failure else None
+    answer_says_it = verdict.main_reason in (short_answer_text(answer), failure_word)
+    return "" if answer_says_it else str(verdict)
 
 
 def metrics_text(metrics: Sequence[ComparedMetric]) -> str:
-    labels = list(dict.fromkeys(one.label for one in metrics))
-    return " and ".join(labels) if len(labels) <= 2 else f"{', '.join(labels[:2])} and {len(labels) - 2} more"
+    """Name up to two metrics, and count the others."""
+    labels = list(dict.fromkeys(metric.label for metric in metrics))
+    if len(labels) <= 2:
+        return " and ".join(labels)
+    return f"{labels[0]}, {labels[1]} and {len(labels) - 2} more"
 
 
 def beside_answer_text(experiment: Experiment, metrics: Sequence[MetricOfLoad]) -> str:
-    """State memory, disk and the other metrics that don't decide the answer; a worse one is never left out first."""
+    """State memory, disk and the other metrics that don't decide the answer. The worse ones come first, since a long
+    list is cut."""
+    worse_first = sorted(metrics, key=lambda metric: metric.compared.verdict is not ComparisonVerdict.WORSE)
     parts = []
-    for one in sorted(metrics, key=lambda one: one.compared.verdict is not ComparisonVerdict.WORSE):
-        verdict = "" if one.compared.verdict is ComparisonVerdict.TOO_FEW else f" ({one.compared.verdict})"
-        parts.append(f"{_metric_label(experiment, one)} {change_text(one.compared)}{verdict}")
+    for metric in worse_first:
+        part = f"{_metric_label(experiment, metric)} {change_text(metric.compared)}"
+        if metric.compared.verdict is not ComparisonVerdict.TOO_FEW:
+            part += f" ({metric.compared.verdict})"
+        parts.append(part)
     return f"also in B: {_listed(parts, ', ')}" if parts else ""
 
 
@@ -85,28 +99,44 @@ def sensitivity_text(experiment: Experiment, least_sensitive: MetricOfLoad | Non
     """Name the smallest change that could have been detected, and the pairs that a small one needs."""
     if least_sensitive is None:
         return f"a comparison needs at least {MIN_PAIRS} pairs" if len(experiment.pairs) < MIN_PAIRS else ""
-    main = least_sensitive.compared
-    percent = 100 * (main.detectable or 0.0)
-    size = f"{percent:.{1 if percent < 10 else 0}f} %" if percent < 100 else f"a factor of {1 + percent / 100:,.1f}"
+    compared = least_sensitive.compared
+    size = _size_text(compared.detectable or 0.0)
     text = f"smallest detectable change: {size} in {_metric_label(experiment, least_sensitive)}"
-    if (main.pairs_needed or 0) <= len(main.old_values):
-        return text
-    return f"{text}; about {main.pairs_needed:,} pairs would detect {100 * main.metric.small_change:g} %"
+    pairs_so_far = len(compared.old_values)
+    if compared.pairs_needed and compared.pairs_needed > pairs_so_far:
+        text += f"; about {compared.pairs_needed:,} pairs would detect {100 * compared.metric.small_change:g} %"
+    return text
 
 
-def _metric_label(experiment: Experiment, one: MetricOfLoad) -> str:
-    return f"{one.compared.metric.label} of {one.load}" if len(experiment.loads) > 1 else one.compared.metric.label
+def _size_text(change: float) -> str:
+    percent = 100 * change
+    if percent < 10:
+        return f"{percent:.1f} %"
+    if percent < 100:
+        return f"{percent:.0f} %"
+    return f"a factor of {1 + percent / 100:,.1f}"
+
+
+def _metric_label(experiment: Experiment, metric: MetricOfLoad) -> str:
+    label = metric.compared.metric.label
+    return f"{label} of {metric.load}" if len(experiment.loads) > 1 else label
 
 
 def _listed(parts: Sequence[str], separator: str) -> str:
-    more = [f"and {len(parts) - _MAX_LISTED} more"] if len(parts) > _MAX_LISTED else []
-    return separator.join([*parts[:_MAX_LISTED], *more])
+    """Join the first few parts, and count the others."""
+    shown = list(parts[:_MAX_LISTED])
+    if len(parts) > _MAX_LISTED:
+        shown.append(f"and {len(parts) - _MAX_LISTED} more")
+    return separator.join(shown)
 
 
 def side_text(experiment: Experiment, side: SideName) -> str:
-    fingerprint = dict(zip(SIDES, experiment.fingerprints, strict=False)).get(side)
-    title = one_line(experiment.title_of(side), 200)
-    return f"{side}: {title} (fingerprint {one_line(fingerprint, 16)})" if fingerprint else f"{side}: {title}"
+    text = f"{side}: {one_line(experiment.title_of(side), 200)}"
+    fingerprint_by_side = dict(zip(SIDES, experiment.fingerprints, strict=False))  # older files have no fingerprints
+    fingerprint = fingerprint_by_side.get(side)
+    if fingerprint:
+        text += f" (fingerprint {one_line(fingerprint, 16)})"
+    return text
 
 
 def differences_text(experiment: Experiment) -> str:
@@ -117,27 +147,35 @@ def differences_text(experiment: Experiment) -> str:
             "whether the sides differ is unknown: the files that they name are equal, but may load others from their "
             "own folders, which were not compared"
         )
-    parts = [_difference_text(one) for one in experiment.differences]
+    parts = [_difference_text(difference) for difference in experiment.differences]
     return f"what differs: {_listed(parts, '; ')}" if parts else ""
 
 
 def _difference_text(difference: Difference) -> str:
-    a, b = ("not set" if value is None else one_line(value, 60) or "empty" for value in (difference.a, difference.b))
     name = f" {one_line(difference.name, 80)}" if difference.name else ""
-    return f"{difference.kind}{name}: {a} against {b}"
+    return f"{difference.kind}{name}: {_value_text(difference.a)} against {_value_text(difference.b)}"
+
+
+def _value_text(value: str | None) -> str:
+    if value is None:
+        return "not set"
+    return one_line(value, 60) or "empty"
 
 
 def method_text(experiment: Experiment) -> str:
-    what = f"one drill round ({experiment.fault})" if experiment.fault else "the measurement"
-    where = f" with its data on {one_line(experiment.file_system, 40)}" if experiment.file_system else ""
-    warmup = "its" if any(one.name == "warmup" for one in experiment.differences) else f"{experiment.warmup_s:g} s of"
-    return f"each sample: a new cluster{where}, {warmup} warm-up, then {what}"
+    cluster = "a new cluster"
+    if experiment.file_system:
+        cluster += f" with its data on {one_line(experiment.file_system, 40)}"
+    is_warmup_varied = any(difference.name == "warmup" for difference in experiment.differences)
+    warmup = "its warm-up" if is_warmup_varied else f"{experiment.warmup_s:g} s of warm-up"
+    measurement = f"one drill round ({experiment.fault})" if experiment.fault else "the measurement"
+    return f"each sample: {cluster}, {warmup}, then {measurement}"
 
 
 def unread_variable_text(experiment: Experiment, variable: str) -> str:
     """Say that a variable may have had no effect, and quote what the nodes logged about it."""
-    mentions = [one for one in experiment.log_mentions if one.variable == variable]
-    quoted = "; ".join(f'{one.side}: "{one_line(one.line, 240)}"' for one in mentions)
+    mentions = [mention for mention in experiment.log_mentions if mention.variable == variable]
+    quoted = "; ".join(f'{mention.side}: "{one_line(mention.line, 240)}"' for mention in mentions)
     logs = f"their logs name it: {quoted}" if quoted else "their logs don't name it, so check its spelling"
     return f"whether the nodes read the variable {one_line(variable, 80)} can't be known; {logs}"
 
@@ -148,8 +186,10 @@ def disturbance_text(retaken: RetakenPair) -> str:
 
 def retaken_text(experiment: Experiment) -> str:
     count = len(experiment.retaken)
-    causes = _listed([f"pair {one.pair}, {one.side}: {disturbance_text(one)}" for one in experiment.retaken], "; ")
-    return f"{count} pair{plural_s(count)} taken again ({causes})" if count else ""
+    if not count:
+        return ""
+    causes = [f"pair {retaken.pair}, {retaken.side}: {disturbance_text(retaken)}" for retaken in experiment.retaken]
+    return f"{count} pair{plural_s(count)} taken again ({_listed(causes, '; ')})"
 
 
 def disturbed_too_often_text(last: RetakenPair) -> str:
@@ -174,14 +214,24 @@ def sample_reason_text(reason: SampleReason) -> str:
 
 
 def _counts_text(reason: SampleReason) -> str:
-    counts = [f"{reason.hits[side]} of {total} samples of {side}" for side, total in reason.totals.items() if total]
-    not_run = [f" ({side} was not run)" for side, total in reason.totals.items() if not total]
-    label = label_of(reason.word, reason.bottleneck)
-    if sum(reason.hits.values()) == 1:  # each sample has nodes of its own
-        label = next(
-            (finding_label(found) for found in reason.first_sample.findings if found.word == reason.word), label
-        )
-    return f"{label} in {' and '.join(counts)}{''.join(not_run)}"
+    """Name a failure or warning, and say in how many samples of each side it occurred."""
+    counts = []
+    not_run = ""
+    for side, total in reason.totals.items():
+        if total:
+            counts.append(f"{reason.hits[side]} of {total} samples of {side}")
+        else:
+            not_run += f" ({side} was not run)"
+    return f"{_reason_label(reason)} in {' and '.join(counts)}{not_run}"
+
+
+def _reason_label(reason: SampleReason) -> str:
+    # A finding's label may name nodes. Each sample has nodes of its own, so that fits only a single occurrence.
+    if sum(reason.hits.values()) == 1:
+        for finding in reason.first_sample.findings:
+            if finding.word == reason.word:
+                return finding_label(finding)
+    return label_of(reason.word, reason.bottleneck)
 
 
 def sample_text(experiment: Experiment, sample: ExperimentSample, *, names_local_limit: bool = True) -> str:
@@ -190,8 +240,12 @@ def sample_text(experiment: Experiment, sample: ExperimentSample, *, names_local
     for load in experiment.loads:
         metric = BY_NAME[load.main_metric]
         value = sample.values_of(load.name).get(load.main_metric)
-        parts.append(f"{load.name} {'not measured' if value is None else f'{metric.label} {metric.format(value)}'}")
+        if value is None:
+            parts.append(f"{load.name} not measured")
+        else:
+            parts.append(f"{load.name} {metric.label} {metric.format(value)}")
+    text = ", ".join(parts)
     verdict = verdict_from_reasons(sample.reasons)
     if verdict.only_local_limit and not names_local_limit:
-        return f"{', '.join(parts)} ({label_of(verdict.state)})"
-    return ", ".join(parts) + (f" ({verdict})" if verdict.reasons else "")
+        return f"{text} ({label_of(verdict.state)})"
+    return f"{text} ({verdict})" if verdict.reasons else text

@@ -34,7 +34,8 @@ def run_table_lines(id_title: str, rows: Sequence[RunCells]) -> list[str]:
     throughput is dropped."""
     width = max(40, get_terminal_size(fallback=(sys.maxsize, 0)).columns)
     lines = _table(id_title, rows, _OPTIONAL_COLUMNS).styled_lines(width)
-    if len(lines) > 1 + len(rows):
+    has_overflowed = len(lines) > 1 + len(rows)  # a cell that does not fit gets a line of its own
+    if has_overflowed:
         short_rows = [replace(row, verdict=row.short_verdict or row.verdict) for row in rows]
         lines = _table(id_title, short_rows, (*_OPTIONAL_COLUMNS, "commit", "p50 ms", "req/s", "label")).styled_lines(
             width
@@ -43,13 +44,19 @@ def run_table_lines(id_title: str, rows: Sequence[RunCells]) -> list[str]:
 
 
 def _table(id_title: str, rows: Sequence[RunCells], optional: Sequence[str]) -> Table:
-    texts = [title for title in rows[0].texts if any(row.texts[title] for row in rows)]
-    unremarkable = [title for title in rows[0].numbers if all(title in row.unremarkable for row in rows)]
+    """Tabulate the runs, without the columns of text that are empty for all of them."""
+    text_titles = [title for title in rows[0].texts if any(row.texts[title] for row in rows)]
+    number_titles = list(rows[0].numbers)
+    unremarkable = [title for title in number_titles if all(title in row.unremarkable for row in rows)]
+    cells = []
+    for row in rows:
+        texts = [row.texts[title] for title in text_titles]
+        cells.append((row.id, *texts, *row.numbers.values(), row.verdict))
     return Table(
         "",
-        (id_title, *texts, *rows[0].numbers, _VERDICT),
-        [(row.id, *(row.texts[title] for title in texts), *row.numbers.values(), row.verdict) for row in rows],
-        texts=1 + len(texts),
+        (id_title, *text_titles, *number_titles, _VERDICT),
+        cells,
+        texts=1 + len(text_titles),
         tones=["plain" if row.tone == "good" else row.tone for row in rows],
         optional_columns=(*unremarkable, *optional),
         long_columns=(_VERDICT,),

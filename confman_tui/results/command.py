@@ -1,4 +1,8 @@
-"""`CommandResult`: the root of the tree of results. Its verdict is the only source of the exit code."""
+"""`CommandResult`: the root of the tree of results. Its verdict is the only source of the exit code.
+
+The root's *parts* are what the command ran: scenarios, series, drills, experiments or watches. A scenario, series or
+drill holds *runs*, one for each repeat or step. The verdict is the worst of the parts' reasons and the command's own.
+"""
 
 from __future__ import annotations
 
@@ -39,9 +43,17 @@ def saved_id_of_part(part: Part) -> str:
 
 
 def _file_identity(result: AnyResult) -> object:
+    """Return a value that is equal for results whose files in the output folder have the same names."""
     if isinstance(result, RunSeries):
         return result.tier, result.kind, result.scenarios
     return [(run.tier, run.name) for run in runs_in(result)[:1]]
+
+
+def _start_times(part: Part) -> set[float]:
+    """Return when each of the part's runs began, which identifies the run."""
+    if not isinstance(part, AnyResult):
+        return set()
+    return {run.outcome.started for run in runs_in(part)}
 
 
 @dataclass(frozen=True)
@@ -72,7 +84,10 @@ class CommandResult:
 
     @property
     def runs(self) -> list[ScenarioResult]:
-        return [run for result in self.results for run in runs_in(result)]
+        runs: list[ScenarioResult] = []
+        for result in self.results:
+            runs += runs_in(result)
+        return runs
 
     @property
     def id_to_show(self) -> str:
@@ -81,8 +96,8 @@ class CommandResult:
         verdict = self.verdict
         reasons = verdict.failures or reversed(verdict.reasons)
         ids = [reason.run_id for reason in reasons if reason.word == verdict.main_reason]
-        ids += map(saved_id_of_part, reversed(self.parts))
-        return next(filter(None, ids), "")
+        ids += [saved_id_of_part(part) for part in reversed(self.parts)]
+        return next((run_id for run_id in ids if run_id), "")
 
     def has_later_result_like(self, result: AnyResult) -> bool:
         """Return whether a later part has taken the place of this one's files in the output folder."""
@@ -94,13 +109,16 @@ class CommandResult:
         return replace(self, own_findings=(*self.own_findings, *new))
 
     def with_part(self, part: Part) -> CommandResult:
-        """Return the command with this part. It takes the place of the earlier parts whose runs it holds."""
-        starts = {run.outcome.started for run in runs_in(part)} if isinstance(part, AnyResult) else set()
+        """Return the command with this part at its end, or in place of the earlier parts whose runs it holds.
+
+        Example: the parent of three repeats replaces the parent of the first two.
+        """
+        new_runs = _start_times(part)
         parts: list[Part] = []
-        for known in (*self.parts, part):
-            is_included = isinstance(known, AnyResult) and any(run.outcome.started in starts for run in runs_in(known))
-            if not is_included:
-                parts.append(known)
+        for candidate in (*self.parts, part):
+            is_replaced = not new_runs.isdisjoint(_start_times(candidate))
+            if not is_replaced:
+                parts.append(candidate)
             elif all(placed is not part for placed in parts):
                 parts.append(part)
         return replace(self, parts=tuple(parts))
@@ -110,7 +128,8 @@ class CommandResult:
         reasons: list[VerdictReason] = []
         for part in self.parts:
             if isinstance(part, AnyResult):
-                reasons += reasons_of_part(self, part, part.name if isinstance(part, ScenarioResult) else "")
+                name = part.name if isinstance(part, ScenarioResult) else ""
+                reasons += reasons_of_part(self, part, name)
             else:
                 reasons += (replace(reason, run_id=part.run_id) for reason in part.verdict.reasons)
         return reasons

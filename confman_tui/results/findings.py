@@ -1,6 +1,11 @@
-"""Collects the findings (the outcome of each check) of a scenario, drill or series. Durability, read and downtime
-findings are computed from the saved counts, so that old runs have them too and repeats add up. Only their evidence
-and examples are taken from the saved findings. Also builds the finding on a locustfile."""
+"""Collects the findings (the outcome of each check) of a scenario, drill or series.
+
+Most findings are *recorded*: a check made them when the run ended, and they were saved with it. Those on durability,
+reads and downtime are *derived* from the saved counts instead, so that old runs have them too and repeats add up. A
+derived finding takes only its evidence and examples from the recorded one.
+
+Also builds the finding on a locustfile.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +13,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from enum import StrEnum, auto
+from itertools import chain
 
 from confman_tui.checks.client_stall import longest_stall, stall_finding
 from confman_tui.checks.downtime import CHECK as DOWNTIME
@@ -37,25 +43,41 @@ UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own wri
 
 def findings_of(*results: AnyResult) -> tuple[Finding, ...]:
     """Return one combined finding per check. Each is at least as severe as that check's finding in any one result."""
-    runs = [run for result in results for run in _runs_and_drills(result)]
-    recorded = [finding for run in runs for finding in _recorded_findings(run) if finding.check]
-    stored = {finding.check: finding for finding in worst_of_each(recorded)}
-    derived = worst_of_each(finding for some in (*([run] for run in runs), runs) for finding in _derive_findings(some))
-    with_evidence = [replace(finding, evidence=stored.pop(finding.check, finding).evidence) for finding in derived]
-    return (*(_with_examples_of(finding, recorded) for finding in with_evidence), *stored.values())
+    runs: list[ScenarioResult | DrillResult] = []
+    for result in results:
+        runs += _runs_and_drills(result)
+
+    recorded = []
+    derived: list[Finding] = []
+    for run in runs:
+        recorded += [finding for finding in _recorded_findings(run) if finding.check]
+        derived += _derive_findings([run])
+    # the totals come last, so that they win unless a single run's finding is worse
+    derived += _derive_findings(runs)
+
+    recorded_by_check = {finding.check: finding for finding in worst_of_each(recorded)}
+    combined = []
+    for finding in worst_of_each(derived):
+        evidence = recorded_by_check.pop(finding.check, finding).evidence
+        combined.append(_with_examples_of(replace(finding, evidence=evidence), recorded))
+    only_recorded = recorded_by_check.values()
+    return (*combined, *only_recorded)
 
 
 def _with_examples_of(derived: Finding, recorded: Sequence[Finding]) -> Finding:
-    """Prefer the latest run's examples, as for the evidence."""
-    alike = (finding for finding in reversed(recorded) if finding.check == derived.check)
-    examples = [example for finding in alike for example in finding.examples]
+    """Add the recorded examples of the same check. The latest run's come first, as for the evidence."""
+    of_same_check = [finding for finding in reversed(recorded) if finding.check == derived.check]
+    examples = list(chain.from_iterable(finding.examples for finding in of_same_check))
     return derived.with_examples(examples) if examples else derived
 
 
 def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
     """Return the read check's result for the first run whose reads were not linearizable; None if there is none."""
-    verdicts = (run.reads_verdict for result in results for run in measured_runs(result))
-    return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
+    for result in results:
+        for run in measured_runs(result):
+            if run.reads_verdict is not None and run.reads_verdict.unexplained:
+                return run.reads_verdict
+    return None
 
 
 def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillResult]:
@@ -74,24 +96,36 @@ def _recorded_findings(run: ScenarioResult | DrillResult) -> tuple[Finding, ...]
 
 
 def _derive_findings(runs: Sequence[ScenarioResult | DrillResult]) -> Iterator[Finding]:
-    measured = [counts for run in runs for counts in measured_runs(run)]
-    if (verification := merge_verifications(run.verification for run in measured)) is not None:
+    """Yield the findings that follow from the total counts of these runs."""
+    measured = []
+    for run in runs:
+        measured += measured_runs(run)
+    verification = merge_verifications(run.verification for run in measured)
+    if verification is not None:
         yield durability_finding(verification)
-    if (reads := merge_reads_verdicts(run.reads_verdict for run in measured)) is not None:
-        yield reads_finding(reads, strict=any(map(_fails_on_read_violations, measured)))
+    reads = merge_reads_verdicts(run.reads_verdict for run in measured)
+    if reads is not None:
+        yield reads_finding(reads, strict=any(_fails_on_read_violations(run) for run in measured))
     yield from client_findings([run.outcome for run in measured if isinstance(run, ScenarioResult)])
+
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
+    drills = [run for run in runs if isinstance(run, DrillResult)]
     yield from _scenario_downtime_findings(scenarios, verification)
-    yield from _drill_downtime_findings([run for run in runs if isinstance(run, DrillResult)])
-    if stall := longest_stall(run.stall for run in runs):
+    yield from _drill_downtime_findings(drills)
+    stall = longest_stall(run.stall for run in runs)
+    if stall:
         yield stall_finding(stall)
 
 
 def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Verification | None) -> Iterator[Finding]:
-    if any(run.outages or (run.watch and run.has_measured_downtime) for run in runs):
-        outages = [outage for run in runs for outage in run.outages]
-        if outages or not any(run.unobserved_writes_s for run in runs):
-            yield _outages_finding(outages, verification)
+    """Yield the finding on the runs' write downtime. That there was none is said only if writes were observed."""
+    outages: list[Outage] = []
+    for run in runs:
+        outages += run.outages
+    was_measured = any(run.watch and run.has_measured_downtime for run in runs)
+    has_unobserved_time = any(run.unobserved_writes_s for run in runs)
+    if outages or (was_measured and not has_unobserved_time):
+        yield _outages_finding(outages, verification)
 
 
 def _outages_finding(outages: Sequence[Outage], verification: Verification | None) -> Finding:
@@ -106,14 +140,17 @@ def _had_leader(outage: Outage) -> bool:
 
 def _drill_downtime_findings(drills: Sequence[DrillResult]) -> Iterator[Finding]:
     for drill in drills:
+        downtimes_s = downtimes(drill.rounds)
         # with --max-unavailable, the drill has a finding of its own
-        if (gaps := downtimes(drill.rounds)) and all(found.check != DOWNTIME for found in _recorded_findings(drill)):
-            yield downtime_finding([gap for gap in gaps if gap])
-        if isinstance(load := drill.measured, ScenarioResult):
+        has_own_finding = any(finding.check == DOWNTIME for finding in _recorded_findings(drill))
+        if downtimes_s and not has_own_finding:
+            yield downtime_finding([seconds for seconds in downtimes_s if seconds])
+        load = drill.measured
+        if isinstance(load, ScenarioResult):
             # the rounds show only the length of downtime that no election explains
-            led = [outage for outage in load.outages if _had_leader(outage)]
-            if led:
-                yield replace(_outages_finding(led, load.verification), check=_DOWNTIME_WITH_A_LEADER)
+            with_leader = [outage for outage in load.outages if _had_leader(outage)]
+            if with_leader:
+                yield replace(_outages_finding(with_leader, load.verification), check=_DOWNTIME_WITH_A_LEADER)
 
 
 def _fails_on_read_violations(run: ScenarioResult | DrillResult) -> bool:
@@ -153,45 +190,58 @@ def locustfile_finding(
 ) -> Finding:
     """Return the finding on the locustfile, which follows Locust's exit code. ``failures`` are the failed requests that
     nothing excuses; ``excused`` says that there were others only, or that a threshold decides about them."""
-    count = sum(error.count for error in outcome.task_errors)
-    metrics: dict[str, int | float | str | None] = {"exceptions": count}
-    notes = [
-        line
-        for error in outcome.task_errors
-        for line in (f"{error.count:,} × {error.message}", *(f"at {frame}" for frame in error.frames))
-    ]
     cause, problem, detail = _locustfile_problem(outcome, failures, excused=excused)
-    brief = problem
+    is_only_warning = outcome.errors_accepted or not problem
     if outcome.reset_ignored and problem:
-        detail = "; ".join(filter(None, (detail, f"{_RESET_IGNORED}: {_RESET_ADVICE}")))
+        reset = f"{_RESET_IGNORED}: {_RESET_ADVICE}"
+        detail = f"{detail}; {reset}" if detail else reset
     elif outcome.reset_ignored:
         cause = LocustfileProblem.STATS_RESET
-        brief = _RESET_IGNORED
+        problem = _RESET_IGNORED
         detail = _RESET_ADVICE
-    statement = LocustfileRan(problem=brief, detail=detail, is_complete=not outcome.invalid, cause=cause)
-    finding = Finding.of_check(LOCUSTFILE_CHECK, FindingStatus.PASSED, statement, metrics=metrics)
-    if brief:
-        failed = replace(
-            finding, status=FindingStatus.FAILED, exit_code=EXIT_NO_SUCCESS, evidence=Evidence(tuple(notes))
-        )
-        return failed.as_warning() if outcome.errors_accepted or not problem else failed
-    return replace(finding, status=FindingStatus.WARNING, metrics={}) if outcome.invalid else finding
+
+    statement = LocustfileRan(problem=problem, detail=detail, is_complete=not outcome.invalid, cause=cause)
+    metrics: dict[str, int | float | str | None] = {"exceptions": sum(error.count for error in outcome.task_errors)}
+    passed = Finding.of_check(LOCUSTFILE_CHECK, FindingStatus.PASSED, statement, metrics=metrics)
+    if problem:
+        evidence = _exceptions_evidence(outcome)
+        failed = replace(passed, status=FindingStatus.FAILED, exit_code=EXIT_NO_SUCCESS, evidence=evidence)
+        return failed.as_warning() if is_only_warning else failed
+    if outcome.invalid:
+        return replace(passed, status=FindingStatus.WARNING, metrics={})
+    return passed
+
+
+def _exceptions_evidence(outcome: RunOutcome) -> Evidence:
+    notes = []
+    for error in outcome.task_errors:
+        notes.append(f"{error.count:,} × {error.message}")
+        notes += [f"at {frame}" for frame in error.frames]
+    return Evidence(tuple(notes))
 
 
 def _locustfile_problem(
     outcome: RunOutcome, failures: Sequence[FailedRequests], *, excused: bool
 ) -> tuple[LocustfileProblem | None, str, str]:
     """Return (the problem, a few words on it, its detail); None and empty texts without a problem."""
-    if count := sum(error.count for error in outcome.task_errors):
-        brief = f"{counted(count, 'exception')} in the locustfile"
+    exceptions = sum(error.count for error in outcome.task_errors)
+    if exceptions:
+        brief = f"{counted(exceptions, 'exception')} in the locustfile"
         return LocustfileProblem.EXCEPTION, brief, outcome.task_errors[0].message
     if outcome.locustfile_exit_code:
         return LocustfileProblem.OWN_EXIT_CODE, f"the locustfile set exit code {outcome.locustfile_exit_code}", ""
-    if outcome.locust_exit_code and (count := sum(one.count for one in failures)):
-        texts = sum((Counter(one.error_texts) for one in failures), Counter[str]())
-        brief = f"{counted(count, 'failed request')} in the locustfile"
-        error = max(texts, key=texts.__getitem__, default="no reason given")
-        return LocustfileProblem.FAILED_REQUESTS, brief, f"{error} (outside any fault or election)"
+    failed_requests = sum(group.count for group in failures)
+    if outcome.locust_exit_code and failed_requests:
+        brief = f"{counted(failed_requests, 'failed request')} in the locustfile"
+        detail = f"{_most_common_error(failures)} (outside any fault or election)"
+        return LocustfileProblem.FAILED_REQUESTS, brief, detail
     if outcome.locust_exit_code and not excused:
         return LocustfileProblem.LOCUST_EXIT_CODE, f"Locust ended with exit code {outcome.locust_exit_code}", ""
     return None, "", ""
+
+
+def _most_common_error(failures: Sequence[FailedRequests]) -> str:
+    counts: Counter[str] = Counter()
+    for group in failures:
+        counts += Counter(group.error_texts)
+    return max(counts, key=lambda text: counts[text], default="no reason given")

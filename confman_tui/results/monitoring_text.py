@@ -13,32 +13,57 @@ MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
 
 def since_text(started_at: float, now: float) -> str:
     """Return ``since 14:05``, ``since Friday`` or ``since 2026-11-24``, depending on how long ago the start was."""
-    day, today = datetime.fromtimestamp(started_at), datetime.fromtimestamp(now)
-    if day.date() == today.date():
-        return f"since {day:%H:%M}"
-    return f"since {day:%A}" if now - started_at < MAX_AGE_FOR_WEEKDAY_NAME_S else f"since {day:%Y-%m-%d}"
+    start = datetime.fromtimestamp(started_at)
+    if start.date() == datetime.fromtimestamp(now).date():
+        return f"since {start:%H:%M}"
+    if now - started_at < MAX_AGE_FOR_WEEKDAY_NAME_S:
+        return f"since {start:%A}"
+    return f"since {start:%Y-%m-%d}"
 
 
 def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     """Return a line such as ``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
+    parts = [_elections_text(summary, now), _leaderless_text(summary, now)]
+    unobserved_s = summary.unobserved_s(now)
+    if unobserved_s:
+        parts.append(f"{seconds(unobserved_s)} not observed")
+    changes = len(summary.member_changes)
+    if changes:
+        parts.append(f"{changes} membership change{plural_s(changes)}")
+    parts += _missing_members_texts(summary)
+    return ", ".join(parts)
+
+
+def _elections_text(summary: WatchSummary, now: float) -> str:
     counts = summary.counts_by_cause_label
-    many = sum(counts.values())
-    causes = f" ({', '.join(f'{count} {cause}' for cause, count in counts.items())})" if many else ""
-    without = summary.total_leaderless_s(now)
-    leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
-    if not without and any(seen.finding.kind is Problem.LEADER_NOT_LISTED for seen in summary.health.seen):
-        leaderless = "never seen without a leader"
-    if unobserved := summary.unobserved_s(now):
-        leaderless = f"{leaderless if without else 'never seen without a leader'}, {seconds(unobserved)} not observed"
-    when = since_text(summary.started_at, now) if summary.started_at is not None else "so far"
-    if changes := len(summary.member_changes):
-        leaderless += f", {changes} membership change{plural_s(changes)}"
+    total = sum(counts.values())
+    when = "so far" if summary.started_at is None else since_text(summary.started_at, now)
+    if not total:
+        return f"no elections {when}"
+    causes = ", ".join(f"{count} {cause}" for cause, count in counts.items())
+    return f"{total} election{plural_s(total)} {when} ({causes})"
+
+
+def _leaderless_text(summary: WatchSummary, now: float) -> str:
+    leaderless_s = summary.total_leaderless_s(now)
+    if leaderless_s:
+        return f"{seconds(leaderless_s)} without a leader"
+    had_unlisted_leader = any(seen.finding.kind is Problem.LEADER_NOT_LISTED for seen in summary.health.seen)
+    if had_unlisted_leader or summary.unobserved_s(now):
+        return "never seen without a leader"
+    return "never without a leader"
+
+
+def _missing_members_texts(summary: WatchSummary) -> list[str]:
+    """Return texts such as ``n2 and n3 were down``."""
     missing = [seen.finding for seen in summary.findings_besides_restarts if seen.finding.kind is Problem.MEMBER_DOWN]
-    were_down = ""
+    texts = []
     for state in ("down", "unresponsive", "returning errors"):
-        if names := [finding.subject for finding in missing if _state_text(finding) == state]:
-            were_down += f", {name_list(names)} {'was' if len(names) == 1 else 'were'} {state}"
-    return f"{many or 'no'} election{plural_s(many)} {when}{causes}, {leaderless}{were_down}"
+        names = [finding.subject for finding in missing if _state_text(finding) == state]
+        if names:
+            were = "was" if len(names) == 1 else "were"
+            texts.append(f"{name_list(names)} {were} {state}")
+    return texts
 
 
 def _state_text(missing: HealthFinding) -> str:
@@ -54,5 +79,10 @@ def monitoring_requests_text(polls: int, probe_writes: int, scrapes: int) -> str
 
 def polling_text(poll_s: float, incident_poll_s: float, probe_s: float | None) -> str:
     """Describe the health poll intervals and the probe write interval (0: off, None: as needed)."""
-    probe = "as needed" if probe_s is None else f"every {probe_s * 1000:g} ms" if probe_s else "off"
+    if probe_s is None:
+        probe = "as needed"
+    elif probe_s:
+        probe = f"every {probe_s * 1000:g} ms"
+    else:
+        probe = "off"
     return f"polls every {poll_s * 1000:g} ms ({incident_poll_s * 1000:g} ms during incidents), probe {probe}"

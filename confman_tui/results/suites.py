@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 
 import msgspec
 
@@ -72,18 +73,27 @@ def suites_among(runs: Iterable[Manifest]) -> list[Suite]:
 
 
 def _totals(parts: list[ManifestMetrics]) -> ManifestMetrics:
-    worst = next((part for state in _STATES_WORST_FIRST for part in parts if part.state == state), parts[0])
+    """Return the metrics of the run with the worst verdict, but with the counts and longest times of all runs."""
+    lower_bounds = chain.from_iterable(part.lower_bounds for part in parts)
     return msgspec.structs.replace(
-        worst,
+        _with_worst_verdict(parts),
         requests=_sum_of_known(part.requests for part in parts),
         failed=_sum_of_known(part.failed for part in parts),
         elections=_sum_of_known(part.elections for part in parts),
         lost=_sum_of_known(part.lost for part in parts),
         longest_without_writes_s=_max_of_known(part.longest_without_writes_s for part in parts),
         downtime_unfinished=any(part.downtime_unfinished for part in parts),
-        lower_bounds=tuple(dict.fromkeys(name for part in parts for name in part.lower_bounds)),
+        lower_bounds=tuple(dict.fromkeys(lower_bounds)),
         client_stall_s=_max_of_known(part.client_stall_s for part in parts),
     )
+
+
+def _with_worst_verdict(parts: list[ManifestMetrics]) -> ManifestMetrics:
+    for state in _STATES_WORST_FIRST:
+        for part in parts:
+            if part.state == state:
+                return part
+    return parts[0]
 
 
 def _sum_of_known(counts: Iterable[int | None]) -> int | None:

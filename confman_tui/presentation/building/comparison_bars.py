@@ -1,10 +1,16 @@
-"""Builds the picture with which every comparison begins, and words what each bar and its band mean."""
+"""Builds the picture with which every comparison begins, and words what each bar and its band mean.
+
+Each scenario has a row with a *bar*, which runs from "no change" to the new runs' speed relative to the old runs'.
+Behind it lies the *band*, the changes that may be noise: a bar that leaves its band is better or worse. A *handicap* of
+one side, such as cold nodes, widens the band. A row that is *left out* can get no verdict, and says why.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf, isfinite
+from typing import NamedTuple
 
 from msgspec import structs
 
@@ -41,20 +47,31 @@ _HANDICAP_TEXTS = {
 def overview_bars(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ChangeBars:
     """Return a bar for each comparison, an empty row for each scenario that was not compared, and the notes that the
     picture does not have already."""
-    changes = list(map(row_change, comparisons))
+    changes = [row_change(comparison) for comparison in comparisons]
     bars = [_bar_of(comparison, change) for comparison, change in zip(comparisons, changes, strict=True)]
     leading_row = min(range(len(bars)), key=lambda row: _rank_of(bars[row], changes[row]), default=0)
     bars += [_empty_row(reason) for _, reason in uncompared_rows(problems)]
-    notes = brief_notes(comparisons, _notes_in_picture(comparisons, changes, leading_row)) if comparisons else []
-    picture = ChangeBars(replace(numbers_table(comparisons, problems), notes=notes), tuple(bars), leading_row)
+
+    notes = []
+    if comparisons:
+        notes = brief_notes(comparisons, omitted=_notes_in_picture(comparisons, changes, leading_row))
+    numbers = replace(numbers_table(comparisons, problems), notes=notes)
+    picture = ChangeBars(numbers, tuple(bars), leading_row)
+
     left_out = [change for change in changes if change is not None and change.left_out]
-    if not (picture.has_one_reason and len(left_out) == len(bars)):
-        return picture
-    # the reason is given once, so there is room for its longer form
-    reason = "; ".join(flaw_notes(comparisons)) or bars[0].reason
+    if picture.has_one_reason and len(left_out) == len(bars):
+        return _with_full_reason(picture, comparisons, left_out)
+    return picture
+
+
+def _with_full_reason(
+    picture: ChangeBars, comparisons: Sequence[RunComparison], changes: Sequence[RowChange]
+) -> ChangeBars:
+    """If all rows are left out for one reason, that is given only once, so there is room for its longer form."""
+    reason = "; ".join(flaw_notes(comparisons)) or picture.bars[0].reason
     bars = [
         structs.replace(bar, reason=reason, explanation=_measure_text(change.row))
-        for bar, change in zip(bars, left_out, strict=True)
+        for bar, change in zip(picture.bars, changes, strict=True)
     ]
     return structs.replace(picture, bars=tuple(bars))
 
@@ -66,7 +83,8 @@ def _notes_in_picture(
     leading = changes[leading_row]
     handicaps: set[Handicap] = set()
     if leading is not None and leading.band is not None and _band_ends(leading):
-        handicaps = {handicap for _, _, of_side in _widened_sides(leading.band) for handicap in of_side}
+        for widened in _widened_sides(leading.band):
+            handicaps.update(widened.handicaps)
     in_picture = set()
     elsewhere = set()
     for comparison, change in zip(comparisons, changes, strict=True):
@@ -80,7 +98,8 @@ def _notes_in_picture(
 
 
 def _rank_of(bar: ChangeBar, change: RowChange | None) -> tuple[int, float]:
-    """Put a row that was left out before a better one only if it looks much worse."""
+    """Return a key by which the row that needs attention most is the smallest. A row that was left out comes before a
+    better one only if it looks much worse."""
     if change is None:
         return len(_MARKS), 0.0
     tone = "plain" if bar.tone == "warn" and not change.looks_much_worse else bar.tone
@@ -106,7 +125,6 @@ def _bar_of_change(change: RowChange) -> ChangeBar:
     band = _band_ends(change)
     band_texts = _band_texts(change) if band else []
     about_band = f"{BAND_TITLE}: {', '.join(band_texts)}" if band else _without_band_text(change)
-    is_mixed = words.overall_verdict([change.comparison]) == words.MIXED_ANSWER
     return ChangeBar(
         speedup=change.speedup,
         band=band,
@@ -114,11 +132,17 @@ def _bar_of_change(change: RowChange) -> ChangeBar:
         measure=row.metric.label,
         value=_value_text(change),
         mark=_MARKS[tone],
-        verdict="partly worse" if is_mixed else str(row.verdict) if row.better_side else "",
+        verdict=_verdict_text(change),
         reason=change.left_out,
         band_texts=tuple(band_texts),
         explanation=f"{_measure_text(row)} · {about_band}",
     )
+
+
+def _verdict_text(change: RowChange) -> str:
+    if words.overall_verdict([change.comparison]) == words.MIXED_ANSWER:
+        return "partly worse"
+    return str(change.verdict) if change.row.better_side else ""
 
 
 def _measure_text(row: MetricComparison) -> str:
@@ -145,6 +169,7 @@ def _value_text(change: RowChange) -> str:
 
 
 def _band_ends(change: RowChange) -> tuple[float, float] | None:
+    """Return the lowest and the highest speedup that may be noise; None if the row has no band."""
     if change.left_out or change.is_of_failures:
         return None
     if change.band is not None:
@@ -180,25 +205,32 @@ def _band_texts(change: RowChange) -> list[str]:
 def _without_band_text(change: RowChange) -> str:
     if change.left_out:
         return f"left out: {'; '.join(flaw_notes([change.comparison])) or change.left_out}"
-    if change.is_of_failures and (band := change.row.band) is not None:
+    band = change.row.band
+    if change.is_of_failures and band is not None:
         return f"{BAND_TITLE}: a rise of under {band.slower * 100:g} points"
     return str(change.verdict)
 
 
 def _widths_texts(band: NoiseBand) -> list[str]:
     """Return texts such as ``2.5× for single runs`` and ``5× for cold nodes on the old side``."""
+    kind_of_runs = "repeats" if band.is_of_repeats else "single runs"
+    texts = [f"{factor_text(band.base)} for {kind_of_runs}"]
     sides_by_text: dict[str, list[OldOrNew]] = {}
     for side, factor, handicaps in _widened_sides(band):
         causes = name_list([_HANDICAP_TEXTS[handicap] for handicap in handicaps])
         sides_by_text.setdefault(f"{factor_text(factor)} for {causes}", []).append(side)
-    widened = [f"{text} on the {sides[0]} side" if len(sides) == 1 else text for text, sides in sides_by_text.items()]
-    return [f"{factor_text(band.base)} for {'repeats' if band.is_of_repeats else 'single runs'}", *widened]
+    for text, sides in sides_by_text.items():
+        texts.append(f"{text} on the {sides[0]} side" if len(sides) == 1 else text)
+    return texts
 
 
-def _widened_sides(band: NoiseBand) -> list[tuple[OldOrNew, float, tuple[Handicap, ...]]]:
-    """Return each side whose handicaps have widened the band visibly, with the factor and those handicaps."""
-    sides: list[tuple[OldOrNew, float, tuple[Handicap, ...]]] = [
-        ("old", band.faster, band.old_handicaps),
-        ("new", band.slower, band.new_handicaps),
-    ]
-    return [(side, factor, causes) for side, factor, causes in sides if factor_text(factor) != factor_text(band.base)]
+class _WidenedSide(NamedTuple):
+    side: OldOrNew
+    factor: float
+    handicaps: tuple[Handicap, ...]
+
+
+def _widened_sides(band: NoiseBand) -> list[_WidenedSide]:
+    """Return each side whose handicaps have widened the band visibly. Those of the old side widen its faster end."""
+    sides = [_WidenedSide("old", band.faster, band.old_handicaps), _WidenedSide("new", band.slower, band.new_handicaps)]
+    return [side for side in sides if factor_text(side.factor) != factor_text(band.base)]

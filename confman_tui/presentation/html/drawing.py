@@ -311,6 +311,7 @@ def _span_rect(span: Span, x: Axis, y: float) -> Markup:
 
 def _draw_span_label(span: Span, next_start_s: float, x: Axis, left_margin: float, y: float) -> Markup:
     """Draw a label inside its span or, for write downtime, beside it. A label is hidden until zooming makes it fit."""
+    fill: str | None
     if span.kind == "no-writes":
         start = span.end_s
         end = next_start_s

@@ -1,4 +1,12 @@
-"""Lays the bars of a comparison out as text, for a terminal, a pipe and the TUI."""
+"""Lays the bars of a comparison out as text, for a terminal, a pipe and the TUI.
+
+    scenario      req/s  slower        1×       faster
+    write-1u  10.8→10.4      ░░░░░░░░██│░░░░░░░░░░     1.2×
+    read-1u     219→617     ░░░░░░░░░░░│█████████████  3.2× ✓
+    ░ noise                 3×  2×              2×  3×
+
+The cells on one side of the centre are an *arm*. The shaded *band* has the changes that may be noise.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +25,7 @@ _CUT_OFF_SLOWER = "◀"
 _CUT_OFF_FASTER = "▶"
 _GAP = "  "
 _ROOMY_ARM = 13
-"""An arm is the cells on one side of the centre. Labels get shorter before an arm gets shorter than this."""
+"""Labels get shorter before an arm gets shorter than this."""
 _MIN_ARM = 9
 """Columns of numbers are dropped before an arm gets shorter than this."""
 _SHORTEST_ARM = 3
@@ -48,14 +56,23 @@ class TextBars:
         self._width = width
         self._value_width = max(cell_width(bar.value) for bar in picture.bars)
         self._measure_width = max(cell_width(bar.measure) for bar in picture.bars)
-        roomy_width = _total_width(_column_widths(picture, width, width // 3)) + 2 * _ROOMY_ARM + len(_CENTRE)
-        fitting = (labels for labels in _Labels if roomy_width + self._label_width(labels) <= width)
-        self._labels = next(fitting, _Labels.MARK)
-        room = width - self._label_width(self._labels) - len(_CENTRE)
+        self._labels = self._longest_labels_that_fit()
+
+        room_for_numbers_and_arms = width - self._label_width(self._labels) - len(_CENTRE)
         min_arm = _MIN_ARM if self._labels is _Labels.MARK else _ROOMY_ARM
-        self._widths = _column_widths(picture, room - 2 * min_arm, longest_name=width // 3)
+        self._widths = _column_widths(picture, room_for_numbers_and_arms - 2 * min_arm, longest_name=width // 3)
         self._indent = _total_width(self._widths)
-        self._arm = min(max((room - self._indent) // 2, _SHORTEST_ARM), _MAX_ARM)
+        """Where the slower arm begins."""
+        room_for_arm = (room_for_numbers_and_arms - self._indent) // 2
+        self._arm = min(max(room_for_arm, _SHORTEST_ARM), _MAX_ARM)
+
+    def _longest_labels_that_fit(self) -> _Labels:
+        columns = _column_widths(self._picture, self._width, longest_name=self._width // 3)
+        width_without_labels = _total_width(columns) + 2 * _ROOMY_ARM + len(_CENTRE)
+        for labels in _Labels:
+            if width_without_labels + self._label_width(labels) <= self._width:
+                return labels
+        return _Labels.MARK
 
     @property
     def heading(self) -> StyledLine:
@@ -81,30 +98,39 @@ class TextBars:
         """The band's sample with the factors below their places, and the reasons for which the rows have no room."""
         scale = f"{_BAND} {BAND_TITLE}" if self._picture.has_bands else ""
         widest_label = "10× " if self._axis.reach >= 2 else "1.2× "
-        for place, label in self._axis.ticks(max(len(widest_label) / self._arm, _MIN_TICK_DISTANCE)):
+        min_distance = max(len(widest_label) / self._arm, _MIN_TICK_DISTANCE)
+        for place, label in self._axis.ticks(min_distance):
             column = self._indent + self._arm + round(place * self._arm)
-            scale = f"{scale} ".ljust(column - (len(label) - 1) // 2) + label
+            label_start = column - (len(label) - 1) // 2
+            scale = f"{scale} ".ljust(label_start) + label
         lines: list[StyledLine] = [[(scale, "dim")]]
         for footnote in self._footnotes():
             lines += [[(line, "warn")] for line in wrapped(footnote, self._width, hang="  ")]
         return lines
 
     def _footnotes(self) -> Iterator[str]:
+        are_reasons_in_rows = self._labels is not _Labels.MARK and not self._picture.has_one_reason
+        if are_reasons_in_rows:
+            return
         names_by_reason: dict[tuple[str, str], list[str]] = {}
         for cells, bar in zip(self._picture.numbers.rows, self._picture.bars, strict=True):
-            if bar.reason and bar.value and (self._labels is _Labels.MARK or self._picture.has_one_reason):
+            if bar.reason and bar.value:  # a row without a value has its reason in place of a bar
                 names_by_reason.setdefault((bar.mark, bar.reason), []).append(cells[0])
         for (mark, reason), names in names_by_reason.items():
-            rows = ", ".join(names) if len(names) <= _MAX_NAMED_ROWS else f"{len(names)} rows"
-            yield f"{mark} {'all rows' if self._picture.has_one_reason else rows}: {reason}"
+            if self._picture.has_one_reason:
+                rows = "all rows"
+            elif len(names) <= _MAX_NAMED_ROWS:
+                rows = ", ".join(names)
+            else:
+                rows = f"{len(names)} rows"
+            yield f"{mark} {rows}: {reason}"
 
     def _row(self, cells: Sequence[str], bar: ChangeBar) -> StyledLine:
         numbers = self._numbers(cells)
         if not bar.value:
             reason = _shortened(f"{bar.mark} {bar.reason}".strip(), self._width - self._indent)
             return [(numbers, "dim"), (reason, bar.tone)]
-        runs = groupby(_bar_cells(bar, self._axis, self._arm), itemgetter(1))
-        drawn: StyledLine = [("".join(glyph for glyph, _ in run), style) for style, run in runs]
+        drawn = _joined_by_style(_bar_cells(bar, self._axis, self._arm))
         return [(numbers, "plain"), *drawn, *self._label(bar, self._labels)]
 
     def _numbers(self, cells: Sequence[str]) -> str:
@@ -112,16 +138,31 @@ class TextBars:
         return "".join(padded(shown[index], size, align_right=index > 0) + _GAP for index, size in self._widths.items())
 
     def _label(self, bar: ChangeBar, labels: _Labels) -> StyledLine:
-        value = padded(bar.value, self._value_width, align_right=True)
-        words = "" if labels is _Labels.MARK or self._picture.has_one_reason else bar.reason or bar.verdict
-        text = " ".join(filter(None, (f" {value}", bar.mark, words)))
+        text = " " + padded(bar.value, self._value_width, align_right=True)
+        if bar.mark:
+            text += f" {bar.mark}"
+        words = bar.reason or bar.verdict
+        if words and labels is not _Labels.MARK and not self._picture.has_one_reason:
+            text += f" {words}"
         if labels is _Labels.MEASURE_AND_WORDS:
             return [(_GAP + padded(bar.measure, self._measure_width), "dim"), (text, bar.tone)]
         return [(text, bar.tone)]
 
     def _label_width(self, labels: _Labels) -> int:
-        drawn = (self._label(bar, labels) for bar in self._picture.bars if bar.value)
-        return max((sum(cell_width(text) for text, _ in label) for label in drawn), default=0)
+        """Return the width of the widest label in this form."""
+        widest = 0
+        for bar in self._picture.bars:
+            if bar.value:
+                widest = max(widest, sum(cell_width(text) for text, _ in self._label(bar, labels)))
+        return widest
+
+
+def _joined_by_style(cells: StyledLine) -> StyledLine:
+    """Join neighbouring cells of one style into one text."""
+    joined: StyledLine = []
+    for style, neighbours in groupby(cells, itemgetter(1)):
+        joined.append(("".join(glyph for glyph, _ in neighbours), style))
+    return joined
 
 
 def _total_width(column_widths: Mapping[int, int]) -> int:
@@ -139,7 +180,8 @@ def _column_widths(picture: ChangeBars, room: int, longest_name: int) -> dict[in
     for title in table.optional_columns:
         if title in table.heading and _total_width(widths) > room:
             del widths[table.heading.index(title)]
-    widths[0] = min(whole_name, max(widths[0] + room - _total_width(widths), _MIN_NAME_WIDTH))
+    spare = room - _total_width(widths)  # negative if the names must be cut further
+    widths[0] = min(whole_name, max(widths[0] + spare, _MIN_NAME_WIDTH))
     return widths
 
 
@@ -163,18 +205,24 @@ def _bar_cells(bar: ChangeBar, axis: ChangeAxis, arm: int) -> StyledLine:
     slower = _band_cells(round(-axis.place(low) * arm), arm)
     faster = _band_cells(round(axis.place(high) * arm), arm)
     if bar.speedup is not None:
-        cells = faster if bar.speedup > 1 else slower
-        length = round(abs(axis.place(bar.speedup)) * arm)
-        if bar.tone != "plain" and bar.speedup != 1:
-            # rounding must not hide on which side of the band's edge the bar ends
-            length = min(max(length, cells.count((_BAND, "faint")) + 1), arm)
-        elif bar.band is not None:
-            length = min(length, cells.count((_BAND, "faint")))
-        style: Style = "dim" if bar.tone == "plain" else bar.tone
-        cells[:length] = [(_BAR, style)] * length
-        if axis.cuts_off(bar.speedup):
-            cells[-1] = (_CUT_OFF_FASTER if bar.speedup > 1 else _CUT_OFF_SLOWER, style)
+        _draw_bar_over(faster if bar.speedup > 1 else slower, bar, bar.speedup, axis)
     return [*reversed(slower), (_CENTRE, "dim"), *faster]
+
+
+def _draw_bar_over(cells: StyledLine, bar: ChangeBar, speedup: float, axis: ChangeAxis) -> None:
+    """Replace an arm's cells by the bar, from the centre outwards."""
+    arm = len(cells)
+    band_length = cells.count((_BAND, "faint"))
+    length = round(abs(axis.place(speedup)) * arm)
+    # rounding must not hide on which side of the band's edge the bar ends
+    if bar.tone != "plain" and speedup != 1:
+        length = min(max(length, band_length + 1), arm)
+    elif bar.band is not None:
+        length = min(length, band_length)
+    style: Style = "dim" if bar.tone == "plain" else bar.tone
+    cells[:length] = [(_BAR, style)] * length
+    if axis.cuts_off(speedup):
+        cells[-1] = (_CUT_OFF_FASTER if speedup > 1 else _CUT_OFF_SLOWER, style)
 
 
 def _band_cells(length: int, arm: int) -> StyledLine:

@@ -1,12 +1,17 @@
-"""What is said below a comparison's rows: the few notes of its overview, all notes, and what its sides are."""
+"""What is said below a comparison's rows: the few notes of its overview, all notes, and what its sides are.
+
+A row is one scenario. A note has a full text and, if it is important enough for the overview, a *brief* form without
+what differs from run to run. So the same brief note can apply to several rows, and is given once for them all.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
+from itertools import chain
 
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
-from confman_tui.results.comparison.model import NoteRank, OldOrNew, RunComparison, Side
+from confman_tui.results.comparison.model import ComparisonNote, NoteRank, OldOrNew, RunComparison, Side
 from confman_tui.results.comparison.notes import POINTER_TO_AB
 from confman_tui.results.formatting import one_line
 
@@ -18,42 +23,49 @@ _TIME_FORMAT = "%m-%d %H:%M"
 def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] = ()) -> list[str]:
     """Return each note once, with where it applies and without run IDs; the most important first. ``omitted`` are the
     brief forms of notes that the picture has already."""
-    ranks = {changed_timings_text(comparisons): NoteRank.NODE_TIMINGS, _differences_text(comparisons): NoteRank.CLUSTER}
-    for comparison in comparisons:
-        for note in comparison.ranked_notes:
-            ranks[note.brief] = min(note.rank, ranks.get(note.brief, note.rank))
-    texts = sorted((text for text in ranks if text and text not in omitted), key=ranks.__getitem__)
+    rank_by_text = {
+        changed_timings_text(comparisons): NoteRank.NODE_TIMINGS,
+        _differences_text(comparisons): NoteRank.CLUSTER,
+    }
+    for note in _notes_of(comparisons):
+        rank_by_text[note.brief] = min(note.rank, rank_by_text.get(note.brief, note.rank))
+    texts = [text for text in rank_by_text if text and text not in omitted]
+    texts.sort(key=lambda text: rank_by_text[text])
     return [_with_places(text, comparisons) for text in texts]
 
 
 def flaw_notes(comparisons: Sequence[RunComparison]) -> list[str]:
     """Return those of the `brief_notes` that say why runs may not show the cluster's speed."""
-    notes = (note for comparison in comparisons for note in comparison.ranked_notes)
-    texts = dict.fromkeys(note.brief for note in notes if note.rank is NoteRank.FLAWED_RUN)
+    texts = dict.fromkeys(note.brief for note in _notes_of(comparisons) if note.rank is NoteRank.FLAWED_RUN)
     return [_with_places(text, comparisons) for text in texts]
 
 
+def _notes_of(comparisons: Sequence[RunComparison]) -> Iterator[ComparisonNote]:
+    for comparison in comparisons:
+        yield from comparison.ranked_notes
+
+
 def _with_places(text: str, comparisons: Sequence[RunComparison]) -> str:
-    places = [
-        (note.side, comparison.title)
-        for comparison in comparisons
-        for note in comparison.ranked_notes
-        if note.brief == text
-    ]
-    return ": ".join(filter(None, (_places_text(places, len(comparisons)), text)))
+    """Put before a brief note where it applies: its rows unless they are all, and its side if it is only one."""
+    titles: list[str] = []
+    sides: set[OldOrNew] = set()
+    for comparison in comparisons:
+        notes = [note for note in comparison.ranked_notes if note.brief == text]
+        if notes and comparison.title not in titles:
+            titles.append(comparison.title)
+        sides.update(note.side for note in notes if note.side)
 
-
-def _places_text(places: Sequence[tuple[OldOrNew | None, str]], row_count: int) -> str:
-    """Name the rows unless they are all, and the side if it is only one."""
-    titles = list(dict.fromkeys(title for _, title in places))
-    sides = {side for side, _ in places if side}
-    rows = ", ".join(titles) if len(titles) <= _MAX_NAMED_ROWS else f"{len(titles)} rows"
-    side = f"{sides.pop()} side" if len(sides) == 1 else ""
-    return ", ".join(filter(None, (rows if len(titles) < row_count else "", side)))
+    places = []
+    if len(titles) < len(comparisons):
+        places.append(", ".join(titles) if len(titles) <= _MAX_NAMED_ROWS else f"{len(titles)} rows")
+    if len(sides) == 1:
+        places.append(f"{sides.pop()} side")
+    where = ", ".join(place for place in places if place)
+    return ": ".join(part for part in (where, text) if part)
 
 
 def _differences_text(comparisons: Sequence[RunComparison]) -> str:
-    differences = dict.fromkeys(text for comparison in comparisons for text in comparison.cluster_differences)
+    differences = dict.fromkeys(chain.from_iterable(comparison.cluster_differences for comparison in comparisons))
     return f"what differed: {'; '.join(differences)}" if differences else ""
 
 
@@ -71,17 +83,22 @@ def full_notes(comparisons: Sequence[RunComparison]) -> list[str]:
         for note in comparison.notes:
             if note and note not in with_metrics:
                 titles_by_note.setdefault(note, []).append(comparison.title)
-    notes = [
-        note if len(titles) == len(comparisons) else f"{', '.join(titles)}: {note}"
-        for note, titles in titles_by_note.items()
-    ]
-    return list(filter(None, (changed_timings_text(comparisons), *notes)))
+    notes = []
+    timings = changed_timings_text(comparisons)
+    if timings:
+        notes.append(timings)
+    for note, titles in titles_by_note.items():
+        applies_to_all = len(titles) == len(comparisons)
+        notes.append(note if applies_to_all else f"{', '.join(titles)}: {note}")
+    return notes
 
 
 def pointer_to_ab(comparisons: Sequence[RunComparison]) -> str:
     """Return nothing unless a change was too small for a verdict from so few runs."""
-    ratios = (row.ratio for comparison in comparisons for row in comparison.metrics)
-    return POINTER_TO_AB if any(ratio and not ratio.is_large for ratio in ratios) else ""
+    for comparison in comparisons:
+        if any(row.ratio and not row.ratio.is_large for row in comparison.metrics):
+            return POINTER_TO_AB
+    return ""
 
 
 def sides_texts(comparisons: Sequence[RunComparison]) -> tuple[str, str]:
@@ -94,13 +111,19 @@ def sides_texts(comparisons: Sequence[RunComparison]) -> tuple[str, str]:
 
 def sides_title(comparisons: Sequence[RunComparison]) -> str:
     """Return a text such as ``before, 01-02 00:43 → after, 01-02 00:50``."""
-    sides = (comparisons[0].old, comparisons[0].new)
-    parts = ((one_line(side.label, 20), clock_time(side.started, _TIME_FORMAT)) for side in sides)
-    return " → ".join(", ".join(filter(None, part)) for part in parts)
+    return f"{_short_side_text(comparisons[0].old)} → {_short_side_text(comparisons[0].new)}"
+
+
+def _short_side_text(side: Side) -> str:
+    label = one_line(side.label, 20)
+    when = clock_time(side.started, _TIME_FORMAT)
+    return f"{label}, {when}" if label else when
 
 
 def _side_text(side_name: str, sides: Sequence[Side]) -> str:
     label = one_line(name_list(dict.fromkeys(side.label for side in sides if side.label)), 120)
     runs = counted(sum(side.runs for side in sides), sides[0].sample_kind)
     when = clock_time(min(side.started for side in sides), _TIME_FORMAT)
-    return f"{side_name}: {label}{', ' if label else ''}{runs} from {when}"
+    if label:
+        return f"{side_name}: {label}, {runs} from {when}"
+    return f"{side_name}: {runs} from {when}"

@@ -32,10 +32,11 @@ _FAILED = "failed %"
 def overview_table(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> Table:
     """Return the `numbers_table` with each row's verdict in words, for Markdown, which has no bars."""
     numbers = numbers_table(comparisons, problems)
-    uncompared = [reason for _, reason in uncompared_rows(problems)]
-    verdicts = [*map(row_answer, comparisons), *uncompared]
-    tones = list(map(_tone_of, comparisons))
-    tones += ["warn"] * len(uncompared)
+    verdicts = [row_answer(comparison) for comparison in comparisons]
+    tones = [_tone_of(comparison) for comparison in comparisons]
+    for _, reason in uncompared_rows(problems):
+        verdicts.append(reason)
+        tones.append("warn")
     rows = [(*cells, verdict) for cells, verdict in zip(numbers.rows, verdicts, strict=True)]
     return Table("", (*numbers.heading, "verdict"), rows, tones=tones)
 
@@ -44,19 +45,34 @@ def numbers_table(comparisons: Sequence[RunComparison], problems: Sequence[str] 
     """Tabulate the main metrics as ``old→new``, in the columns for which any row has a value. The `uncompared_rows`
     come last."""
     rows = [_cells_by_title(comparison) for comparison in comparisons]
-    titles = [title for title in next(iter(rows), ()) if any(row[title] for row in rows)] or [_NAME]
-    failed = [comparison.metric(FAILURE_RATE.name) for comparison in comparisons]
-    if not any(any((*row.old_values, *row.new_values)) for row in failed if row is not None):
+    titles = _titles_with_values(rows) or [_NAME]
+    if not any(_had_failed_requests(comparison) for comparison in comparisons):
         titles = [title for title in titles if title != _FAILED]
-    rows += [{_NAME: title} for title, _ in uncompared_rows(problems)]
-    cells = [tuple(row.get(title) or UNKNOWN_TEXT for title in titles) for row in rows]
+    rows += [{_NAME: name} for name, _ in uncompared_rows(problems)]
+    cells = []
+    for row in rows:
+        cells.append(tuple(row.get(title) or UNKNOWN_TEXT for title in titles))
     return Table("", titles, cells, optional_columns=("p99 ms", "client stall s", "req/s", "p50 ms"))
+
+
+def _titles_with_values(rows: Sequence[dict[str, str]]) -> list[str]:
+    if not rows:
+        return []
+    return [title for title in rows[0] if any(row[title] for row in rows)]
+
+
+def _had_failed_requests(comparison: RunComparison) -> bool:
+    failed = comparison.metric(FAILURE_RATE.name)
+    return failed is not None and (any(failed.old_values) or any(failed.new_values))
 
 
 def uncompared_rows(problems: Sequence[str]) -> list[tuple[str, str]]:
     """Return the title of each scenario that was not compared, and the reason."""
-    with_rows = (problem for problem in problems if isinstance(problem, UncomparedRows))
-    return [(title, problem.reason) for problem in with_rows for title in problem.titles]
+    rows = []
+    for problem in problems:
+        if isinstance(problem, UncomparedRows):
+            rows += [(title, problem.reason) for title in problem.titles]
+    return rows
 
 
 def _cells_by_title(comparison: RunComparison) -> dict[str, str]:
@@ -79,8 +95,10 @@ def _metric_cell(compared: MetricComparison | None) -> str:
 
 
 def _latency_cell(compared: MetricComparison | None, old_us: float | None, new_us: float | None) -> str:
-    """Return the latency of all requests, although a mix is compared by that of its reads and of its writes."""
-    if (compared is not None and compared.shift is not None) or old_us is None or new_us is None:
+    """Return the latency of all requests. A mix of reads and writes has no such compared metric, since each kind is
+    compared by itself, so the sides' own values stand in."""
+    is_compared = compared is not None and compared.shift is not None
+    if is_compared or old_us is None or new_us is None:
         return _metric_cell(compared)
     return "→".join(words.format_value(value, ComparisonUnit.MICROSECONDS) for value in (old_us, new_us))
 

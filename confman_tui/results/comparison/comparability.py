@@ -1,4 +1,9 @@
-"""Lists the properties in which two runs can differ, and decides what each difference means for a comparison."""
+"""Lists the properties in which two runs can differ, and decides what each difference means for a comparison.
+
+`_PROPERTIES` is that list. For each property, such as the number of users or the server's version, it has a function
+that reads the value as text from a run's `Manifest`. A side of a comparison can have several runs, and so several
+values of one property. A value that a run did not record differs from no other.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +46,27 @@ class DifferenceKind(Enum):
 
 
 def _on_off_text(value: bool | None) -> str | None:
-    return None if value is None else "on" if value else "off"
+    if value is None:
+        return None
+    return "on" if value else "off"
+
+
+def _polling_of(run: Manifest) -> str | None:
+    if not run.watch:
+        return None
+    return polling_text(run.watch.poll_s, run.watch.alert_s, run.watch.probe_s)
+
+
+def _cluster_of(run: Manifest) -> str | None:
+    """Name a local cluster by its kind, and the user's own by its nodes."""
+    if run.cluster.demo:
+        return "launched" if run.cluster.launch else "demo"
+    return " ".join(sorted(run.cluster.nodes)) or None
+
+
+def _election_timeout_of(run: Manifest) -> str | None:
+    range_ms = run.cluster.election_timeout_ms
+    return "{}-{} ms".format(*range_ms) if range_ms else None
 
 
 def _version_getter(package: str) -> _PropertyGetter:
@@ -54,6 +79,7 @@ def _parameter_text(field: str, saved: Saved, run: Manifest) -> str | None:
 
 
 def _parameter_getters(*, minor: bool) -> dict[str, _PropertyGetter]:
+    """Return the properties of the flags that are saved with a run: the minor ones, or the others."""
     return {
         saved.label: partial(_parameter_text, field, saved)
         for field, saved in SAVED_PARAMETERS.items()
@@ -71,7 +97,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "--protocol": lambda run: run.protocol,
         "--faults": lambda run: run.faults or "none",
         "--lose-unsynced": lambda run: _on_off_text(run.cluster.lose_unsynced),
-        "watch": lambda run: polling_text(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
+        "watch": _polling_of,
         "--consistency": lambda run: run.cluster.consistency if run.reads else None,
         "machine's cores": lambda run: None if run.machine.cores is None else f"{run.machine.cores}",
         "machine's processor": lambda run: run.machine.model or None,
@@ -79,14 +105,10 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
     },
     DifferenceKind.CLUSTER: {
         "system": lambda run: run.cluster.system,
-        "cluster": lambda run: (
-            ("launched" if run.cluster.launch else "demo")
-            if run.cluster.demo
-            else " ".join(sorted(run.cluster.nodes)) or None
-        ),
+        "cluster": _cluster_of,
         "nodes": lambda run: f"{len(run.cluster.nodes)}" if run.cluster.nodes else None,
         "fsync": lambda run: _on_off_text(run.cluster.fsync),
-        "election timeout": lambda run: "{}-{} ms".format(*ms) if (ms := run.cluster.election_timeout_ms) else None,
+        "election timeout": _election_timeout_of,
         "heartbeat": lambda run: f"{run.cluster.heartbeat_ms} ms" if run.cluster.heartbeat_ms else None,
         "round-trip time": lambda run: f"{run.cluster.rtt_ms} ms" if run.cluster.demo else None,
         "relay": lambda run: _on_off_text(run.cluster.relay) if run.cluster.demo else None,
@@ -128,7 +150,9 @@ def began_with_same_keys(runs: Sequence[Manifest]) -> bool:
     """Return whether all runs are of suites that began with the same number of keys. If their own key counts differ,
     then that is an effect of the change: slower writes leave fewer keys for the scenarios that follow."""
     counts = [run.suite_entries_before for run in runs if run.suite_entries_before is not None]
-    return len(counts) == len(runs) and not _pair_if_beyond_tolerance(min(counts), max(counts), _KEY_COUNT_TOLERANCE)
+    if len(counts) < len(runs):
+        return False
+    return _pair_if_beyond_tolerance(min(counts), max(counts), _KEY_COUNT_TOLERANCE) is None
 
 
 def differ_in_key_count(old: Side, new: Side) -> bool:
@@ -136,11 +160,14 @@ def differ_in_key_count(old: Side, new: Side) -> bool:
 
 
 def shown_comparison(result: ScenarioResult) -> Comparison | None:
-    """Return the comparison with the previous run if the two are comparable; older results only have the key counts."""
+    """Return the comparison with the previous run if the two are comparable."""
     comparison = result.comparison
-    if comparison is None or comparison.comparable is False:
+    if comparison is None:
         return None
-    return comparison if comparison.comparable or differing_key_counts(result) is None else None
+    is_comparable = comparison.comparable
+    if is_comparable is None:  # older results only have the key counts
+        is_comparable = differing_key_counts(result) is None
+    return comparison if is_comparable else None
 
 
 def differing_key_counts(result: ScenarioResult) -> tuple[float, float] | None:
@@ -168,34 +195,31 @@ def differing_properties(
     old: Sequence[Manifest], new: Sequence[Manifest]
 ) -> list[tuple[DifferenceKind, str, str, str]]:
     """Return (kind, name, old value, new value) of every property that differs, cluster properties first."""
-    return [
-        (
-            role,
-            name,
-            _join_values(_distinct_values(describe, old)) or "unknown",
-            _join_values(_distinct_values(describe, new)) or "unknown",
-        )
-        for role in (DifferenceKind.CLUSTER, DifferenceKind.BUILD, DifferenceKind.LOAD, DifferenceKind.MINOR)
-        for name, describe in _PROPERTIES[role].items()
-        if len(_distinct_values(describe, (*old, *new))) > 1
-    ]
+    differing = []
+    for kind in (DifferenceKind.CLUSTER, DifferenceKind.BUILD, DifferenceKind.LOAD, DifferenceKind.MINOR):
+        for name, describe in _PROPERTIES[kind].items():
+            if len(_distinct_values(describe, (*old, *new))) > 1:
+                old_text = _join_values(_distinct_values(describe, old)) or "unknown"
+                new_text = _join_values(_distinct_values(describe, new)) or "unknown"
+                differing.append((kind, name, old_text, new_text))
+    return differing
 
 
 def same_settings(old: Manifest, new: Manifest) -> bool:
     """Return whether two runs differ in nothing but their server version, commit and initial number of keys."""
-    sides = [old], [new]
     return not (
-        _load_differences(*sides)
-        or _difference_texts(_PROPERTIES[DifferenceKind.CLUSTER], *sides)
-        or minor_differences(*sides)
+        _load_differences([old], [new])
+        or _difference_texts(_PROPERTIES[DifferenceKind.CLUSTER], [old], [new])
+        or minor_differences([old], [new])
         or old.has_measured_window != new.has_measured_window
     )
 
 
 def _load_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     reasons = _difference_texts(_PROPERTIES[DifferenceKind.LOAD], old, new)
-    before, after = (_mean([run.machine.memory_bytes for run in side]) for side in (old, new))
-    memory = _pair_if_beyond_tolerance(before, after, _MEMORY_TOLERANCE)
+    old_memory = _mean([run.machine.memory_bytes for run in old])
+    new_memory = _mean([run.machine.memory_bytes for run in new])
+    memory = _pair_if_beyond_tolerance(old_memory, new_memory, _MEMORY_TOLERANCE)
     if memory is not None:
         reasons.append(f"machine's memory: {memory[0] / 2**30:.1f} against {memory[1] / 2**30:.1f} GiB")
     return reasons
@@ -204,18 +228,23 @@ def _load_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[
 def _difference_texts(
     getters: dict[str, _PropertyGetter], old: Sequence[Manifest], new: Sequence[Manifest]
 ) -> list[str]:
-    reasons = []
+    """Return a text for each property that has more than one value, between the sides or within one."""
+    texts = []
     for name, describe in getters.items():
-        before, after = _distinct_values(describe, old), _distinct_values(describe, new)
-        if before and after and len({*before, *after}) > 1:
-            reasons.append(f"{name}: {_join_values(before)} against {_join_values(after)}")
-        elif many := next((side for side in (before, after) if len(side) > 1), None):
-            reasons.append(f"{name}: {_join_values(many)}")
-    return reasons
+        old_values = _distinct_values(describe, old)
+        new_values = _distinct_values(describe, new)
+        if len({*old_values, *new_values}) <= 1:
+            continue
+        if old_values and new_values:
+            texts.append(f"{name}: {_join_values(old_values)} against {_join_values(new_values)}")
+        else:
+            texts.append(f"{name}: {_join_values(old_values or new_values)}")
+    return texts
 
 
 def _distinct_values(describe: _PropertyGetter, runs: Sequence[Manifest]) -> list[str]:
-    return [*dict.fromkeys(filter(None, map(describe, runs)))]
+    values = [describe(run) for run in runs]
+    return list(dict.fromkeys(value for value in values if value))
 
 
 def _join_values(values: Sequence[str]) -> str:
@@ -223,9 +252,13 @@ def _join_values(values: Sequence[str]) -> str:
 
 
 def _mean_duration(runs: Sequence[Manifest]) -> float | None:
-    """Leave out the runs with a count, whose length is a result and not a setting."""
-    timed = (run for run in runs if run.count is None and not run.objective and run.kind is not RunKind.DRILL)
-    return _mean([run.duration_s and run.duration_s - run.final_wait_s for run in timed])
+    """Return the mean length of the runs whose length is a setting. That of a run with a count is a result."""
+    durations_s = []
+    for run in runs:
+        is_timed = run.count is None and not run.objective and run.kind is not RunKind.DRILL
+        if is_timed:
+            durations_s.append(run.duration_s - run.final_wait_s if run.duration_s else run.duration_s)
+    return _mean(durations_s)
 
 
 def _mean(values: Sequence[float | None]) -> float | None:
@@ -234,6 +267,7 @@ def _mean(values: Sequence[float | None]) -> float | None:
 
 
 def _pair_if_beyond_tolerance(old: float | None, new: float | None, tolerance: float) -> tuple[float, float] | None:
+    """Return (old, new) if both are known, and the larger exceeds the smaller by more than this share."""
     if old is None or new is None or max(old, new) <= min(old, new) * (1 + tolerance):
         return None
     return old, new

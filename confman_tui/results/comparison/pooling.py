@@ -123,9 +123,9 @@ def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
 
 
 def _pool_run(pooled: PooledSamples, run: SavedRun) -> None:
-    if run.manifest.kind == "drill":
+    if run.manifest.kind is RunKind.DRILL:
         _pool_drill(pooled, run)
-    elif run.manifest.kind == "series":
+    elif run.manifest.kind is RunKind.SERIES:
         _pool_capacity(pooled, run)
     else:
         _pool_scenario(pooled, run)

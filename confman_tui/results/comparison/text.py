@@ -1,10 +1,15 @@
-"""Words comparisons: values, changes and summaries, which JSON has too."""
+"""Words comparisons: values, changes and summaries, which JSON has too.
+
+A `RunComparison` compares the old and the new runs of one scenario. Each of its *rows* is a `MetricComparison`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
+from itertools import chain
 from math import inf, log
+from typing import NamedTuple
 
 from confman_tui.core.text.numbers import plural_s, three_digits
 from confman_tui.results.comparison.conditions import LARGE_FACTOR
@@ -34,6 +39,7 @@ DISPLAY_DIVISORS = {ComparisonUnit.MICROSECONDS: 1000, ComparisonUnit.SHARE: 0.0
 """What a value is divided by to get its display unit, if that differs."""
 _MAIN_METRICS = ("rps", "p50_us", "p99_us", "without_writes_s", "client_stall_s")
 _HEADLINE_METRICS = ("capacity_rps", "without_writes_s", "rps", "failed", "p99_us", "p50_us", "client_stall_s")
+"""The order in which a headline prefers to name metrics."""
 _MAX_MAIN_CHANGES = 2
 LEGEND = (
     "throughput: means, with Welch's interval; other metrics: medians, with the Mann-Whitney interval",
@@ -50,20 +56,33 @@ _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
 
+class _ScenarioRow(NamedTuple):
+    """One metric of one scenario."""
+
+    comparison: RunComparison
+    row: MetricComparison
+
+
 def metric_title(metric: ComparedMetric) -> str:
     return f"{metric.label} {DISPLAY_UNITS[metric.unit]}"
 
 
 def format_value(value: float | None, unit: ComparisonUnit) -> str:
     """Format a value in its display unit, without naming the unit; ``-`` for None."""
-    return three_digits(value and value / DISPLAY_DIVISORS.get(unit, 1))
+    if value:
+        value /= DISPLAY_DIVISORS.get(unit, 1)
+    return three_digits(value)
 
 
 def value_texts(compared: MetricComparison) -> tuple[str, str]:
     """Format the old and the new value, and mark a lower bound."""
     old = format_value(compared.old, compared.metric.unit)
     new = format_value(compared.new, compared.metric.unit)
-    return f"≥ {old}" if compared.old_is_lower_bound else old, f"≥ {new}" if compared.new_is_lower_bound else new
+    if compared.old_is_lower_bound:
+        old = f"≥ {old}"
+    if compared.new_is_lower_bound:
+        new = f"≥ {new}"
+    return old, new
 
 
 def change_text(compared: MetricComparison, *, points_unit: str = " points") -> str:
@@ -85,77 +104,113 @@ def interval_text(compared: MetricComparison) -> str:
 
 
 def _signed_percent(share: float) -> str:
-    value = share * 100
-    digits = 0 if abs(value) >= 1000 else 1 if abs(value) >= 0.95 or value == 0 else 2
-    text = f"{value:+,.{digits}f}"
-    return text if value else "0.0"
+    percent = share * 100
+    if percent == 0:
+        return "0.0"
+    if abs(percent) >= 1000:
+        return f"{percent:+,.0f}"
+    if abs(percent) >= 0.95:
+        return f"{percent:+,.1f}"
+    return f"{percent:+,.2f}"
 
 
 def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
     """Return one verdict over all scenarios and metrics, such as ``worse``."""
-    found = {metric.verdict for one in comparisons for metric in one.metrics}
-    if found.issuperset(_CHANGED):
+    verdicts = {row.verdict for row in _all_rows(comparisons)}
+    if verdicts.issuperset(_CHANGED):
         return MIXED_ANSWER
     by_precedence = (*_CHANGED, *UNDECIDED_VERDICTS, *WITHHELD_VERDICTS, ComparisonVerdict.NO_DIFFERENCE)
-    return next((verdict for verdict in by_precedence if verdict in found), "not compared")
+    return next((verdict for verdict in by_precedence if verdict in verdicts), "not compared")
+
+
+def _all_rows(comparisons: Sequence[RunComparison]) -> Iterable[MetricComparison]:
+    return chain.from_iterable(comparison.metrics for comparison in comparisons)
+
+
+def _where_text(comparison: RunComparison, comparisons: Sequence[RunComparison]) -> str:
+    """Name the scenario, unless it is the only one."""
+    return f" in {comparison.title}" if len(comparisons) > 1 else ""
 
 
 def more_failures_text(comparisons: Sequence[RunComparison]) -> str:
     """Name the largest clear rise in failed requests or, without any, the largest fall; else return nothing."""
-    found = [
-        (comparison, side, failed)
-        for comparison in comparisons
-        if (side := failing_side(comparison.metrics)) and (failed := comparison.metric("failed"))
-    ]
-    if not found:
+    rises = []
+    falls = []
+    for comparison in comparisons:
+        side = failing_side(comparison.metrics)
+        failed = comparison.metric("failed")
+        if failed is None:
+            continue
+        if side == "new":
+            rises.append(_ScenarioRow(comparison, failed))
+        elif side == "old":
+            falls.append(_ScenarioRow(comparison, failed))
+    if not rises and not falls:
         return ""
-    comparison, side, failed = max(found, key=lambda item: (item[1] == "new", abs(item[2].shift or 0.0)))
-    old, new = value_texts(failed)
-    where = f" in {comparison.title}" if len(comparisons) > 1 else ""
-    return f"failed requests {'rose' if side == 'new' else 'fell'} from {old} to {new} %{where}"
+    largest = max(rises or falls, key=lambda candidate: abs(candidate.row.shift or 0.0))
+    old, new = value_texts(largest.row)
+    verb = "rose" if rises else "fell"
+    return f"failed requests {verb} from {old} to {new} %{_where_text(largest.comparison, comparisons)}"
 
 
 def main_change_texts(
     comparisons: Sequence[RunComparison], matters: Callable[[ComparedMetric], bool] = lambda metric: True
 ) -> list[str]:
-    """Return the first changes for the worse and for the better, such as ``throughput -81.0 %``; without any, those of
-    the first main metrics. Of several scenarios, the largest changes are named, and among them the worst. Only a metric
-    that ``matters`` is named."""
-    rows = [(comparison, row) for comparison in comparisons for row in _telling_rows(comparison) if matters(row.metric)]
-    rows.sort(key=lambda pair: _rank_of(*pair))
-    if rows and len(comparisons) > 1:
-        rows.sort(key=lambda pair: (_rank_of(*pair), -_size_of_change(pair[1])))
-        first_metric = rows[0][1].metric
-        worst = next((pair for pair in rows if pair[1].metric == first_metric and _points_to_worse(pair[1])), None)
-        rows.sort(key=lambda pair: pair is not worst)
+    """Return up to two changes for a headline, such as ``throughput -81.0 %``. Only a metric that ``matters`` is named.
 
-    def text(comparison: RunComparison, row: MetricComparison) -> str:
-        where = f" in {comparison.title}" if len(comparisons) > 1 else ""
-        return f"{row.metric.label} {change_text(row)}{where}"
-
-    worse, better = (
-        [text(comparison, row) for comparison, row in rows if row.verdict is verdict]
-        for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
-    )
+    If some are worse and some better, the first of each is named. If none is either, changes without a verdict are.
+    """
+    worse = []
+    better = []
+    any_verdict = []
+    for comparison, row in _headline_candidates(comparisons, matters):
+        text = f"{row.metric.label} {change_text(row)}{_where_text(comparison, comparisons)}"
+        if row.verdict is ComparisonVerdict.WORSE:
+            worse.append(text)
+        elif row.verdict is ComparisonVerdict.BETTER:
+            better.append(text)
+        if row.change:
+            any_verdict.append(text)
     if worse and better:
         return [worse[0], f"but {better[0]}"]
-    unchanged = [text(comparison, row) for comparison, row in rows if row.change]
-    return (worse or better or unchanged)[:_MAX_MAIN_CHANGES]
+    return (worse or better or any_verdict)[:_MAX_MAIN_CHANGES]
+
+
+def _headline_candidates(
+    comparisons: Sequence[RunComparison], matters: Callable[[ComparedMetric], bool]
+) -> list[_ScenarioRow]:
+    """Return the rows that a headline may name, in the order of `_HEADLINE_METRICS`. Among several scenarios, a
+    metric's largest change comes first, except that a change for the worse in the first metric leads."""
+    candidates = []
+    for comparison in comparisons:
+        candidates += [_ScenarioRow(comparison, row) for row in _telling_rows(comparison) if matters(row.metric)]
+    if len(comparisons) == 1 or not candidates:
+        return sorted(candidates, key=_rank_of)
+
+    candidates.sort(key=lambda candidate: (_rank_of(candidate), -_size_of_change(candidate.row)))
+    first_metric = candidates[0].row.metric
+    for index, candidate in enumerate(candidates):
+        if candidate.row.metric == first_metric and _points_to_worse(candidate.row):
+            candidates.insert(0, candidates.pop(index))
+            break
+    return candidates
 
 
 def _telling_rows(comparison: RunComparison) -> list[MetricComparison]:
-    """Return the metrics that a headline may name. Where failures differ, which it says, they need a verdict."""
+    """Return the rows that a headline may name. If one side had clearly more failures, the headline has other words for
+    that, and names further metrics only if they are better or worse."""
     if failing_side(comparison.metrics) is None:
         return [row for row in comparison.metrics if row.verdict not in WITHHELD_VERDICTS]
     return [row for row in comparison.metrics if row.verdict in _CHANGED and row.metric.name != "failed"]
 
 
-def _rank_of(comparison: RunComparison, row: MetricComparison) -> int:
-    """Where the load caps throughput, the p50 takes its place."""
+def _rank_of(candidate: _ScenarioRow) -> int:
+    """Return the metric's place in `_HEADLINE_METRICS`. Where the load caps throughput, that and p50 swap places."""
+    comparison, row = candidate
     name = row.metric.name
     if comparison.is_capped(row):
         name = "p50_us"
-    elif name.endswith("p50_us") and any(map(comparison.is_capped, comparison.metrics)):
+    elif name.endswith("p50_us") and any(comparison.is_capped(other) for other in comparison.metrics):
         name = "rps"
     return _HEADLINE_METRICS.index(name) if name in _HEADLINE_METRICS else len(_HEADLINE_METRICS)
 
@@ -178,15 +233,17 @@ def _size_of_change(compared: MetricComparison) -> float:
 
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
     """Explain how the verdicts of these comparisons were reached."""
-    lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
-    if any(row.ratio for comparison in comparisons for row in comparison.metrics):
+    lines: list[str] = []
+    if any(comparison.is_tested for comparison in comparisons):
+        lines += LEGEND
+    if any(row.ratio for row in _all_rows(comparisons)):
         lines.append(_BAND_LEGEND)
     return lines
 
 
 def _common_verdict(comparison: RunComparison) -> ComparisonVerdict | None:
-    found = {one.verdict for one in comparison.metrics}
-    return found.pop() if len(found) == 1 else None
+    verdicts = {row.verdict for row in comparison.metrics}
+    return verdicts.pop() if len(verdicts) == 1 else None
 
 
 def is_undecided(comparison: RunComparison) -> bool:
@@ -204,37 +261,59 @@ def key_counts_text(comparison: RunComparison) -> str:
 
 def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str:
     """Name the metrics by their verdict; ``with_changes`` is for where no table has the numbers."""
+    if is_undecided(comparison):
+        parts = []
+        if with_changes:
+            main = [row for row in comparison.metrics if row.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
+            parts.append(_listed(main, with_changes=True))
+        parts.append(_why_undecided_text(comparison))
+    else:
+        parts = _verdict_texts(comparison, with_changes=with_changes) or ["nothing to compare"]
+        parts += _only_tail_changed_texts(comparison)
+    return f"{comparison.name}: {'; '.join(parts)}"
 
-    def listed(rows: Iterable[MetricComparison]) -> str:
-        return ", ".join(f"{row.metric.label} {change_text(row)}" if with_changes else row.metric.label for row in rows)
 
-    if (common := _common_verdict(comparison)) in UNDECIDED_VERDICTS:
-        main = [row for row in comparison.metrics if row.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
-        changes = f"{listed(main)}; " if with_changes else ""
-        too_few = "too few pairs to say" if comparison.old.sample_kind == "sample" else "too few runs to tell"
-        if has_other_key_counts(comparison):
-            return f"{comparison.name}: {changes}no verdict, {common}: {key_counts_text(comparison)}"
-        return f"{comparison.name}: {changes}{too_few if common is ComparisonVerdict.TOO_FEW else common}"
-    parts = []
+def _listed(rows: Iterable[MetricComparison], *, with_changes: bool) -> str:
+    if with_changes:
+        return ", ".join(f"{row.metric.label} {change_text(row)}" for row in rows)
+    return ", ".join(row.metric.label for row in rows)
+
+
+def _why_undecided_text(comparison: RunComparison) -> str:
+    verdict = _common_verdict(comparison)
+    if has_other_key_counts(comparison):
+        return f"no verdict, {verdict}: {key_counts_text(comparison)}"
+    if verdict is not ComparisonVerdict.TOO_FEW:
+        return str(verdict)
+    is_experiment = comparison.old.sample_kind == "sample"
+    return "too few pairs to say" if is_experiment else "too few runs to tell"
+
+
+def _verdict_texts(comparison: RunComparison, *, with_changes: bool) -> list[str]:
+    """Name the metrics that are worse or better, the main ones first, and count those of each other verdict."""
+    texts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
-        if rows := comparison.metrics_with_verdict(verdict):
-            parts.append(f"{verdict}: {listed(sorted(rows, key=lambda row: row.metric.name not in _MAIN_METRICS))}")
+        rows = sorted(comparison.metrics_with_verdict(verdict), key=lambda row: row.metric.name not in _MAIN_METRICS)
+        if rows:
+            texts.append(f"{verdict}: {_listed(rows, with_changes=with_changes)}")
+    total = len(comparison.metrics)
     for verdict in (ComparisonVerdict.NO_DIFFERENCE, *UNDECIDED_VERDICTS, *WITHHELD_VERDICTS):
-        if count := len(comparison.metrics_with_verdict(verdict)):
-            whole = count == len(comparison.metrics)
-            parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")
-    return f"{comparison.name}: {'; '.join(parts) or 'nothing to compare'}{_only_tail_latency_changed_note(comparison)}"
+        count = len(comparison.metrics_with_verdict(verdict))
+        if count:
+            texts.append(str(verdict) if count == total else f"{verdict} in {count} of {total}")
+    return texts
 
 
-def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
-    found = []
-    for prefix, median in (("", "the median"), ("reads_", "reads median"), ("writes_", "writes median")):
-        middle = comparison.metric(f"{prefix}p50_us")
-        tails = filter(None, (comparison.metric(f"{prefix}{name}_us") for name in ("p95", "p99", "p999")))
-        tail = any(one.verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER) for one in tails)
-        if middle is not None and middle.verdict is ComparisonVerdict.NO_DIFFERENCE and tail:
-            found.append(f"{median} shows no difference, the tail does")
-    return "".join(f"; {text}" for text in found)
+def _only_tail_changed_texts(comparison: RunComparison) -> list[str]:
+    texts = []
+    for prefix, median_label in (("", "the median"), ("reads_", "reads median"), ("writes_", "writes median")):
+        median = comparison.metric(f"{prefix}p50_us")
+        if median is None or median.verdict is not ComparisonVerdict.NO_DIFFERENCE:
+            continue
+        tails = [comparison.metric(f"{prefix}{name}_us") for name in ("p95", "p99", "p999")]
+        if any(tail is not None and tail.verdict in _CHANGED for tail in tails):
+            texts.append(f"{median_label} shows no difference, the tail does")
+    return texts
 
 
 def side_text(side_name: str, side: Side) -> str:
@@ -248,11 +327,12 @@ def side_text(side_name: str, side: Side) -> str:
 
 
 def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
-    return "; ".join(
-        f"{one.title}: {', '.join(found.metric.label for found in one.metrics_with_verdict(ComparisonVerdict.WORSE))}"
-        for one in comparisons
-        if one.is_worse
-    )
+    texts = []
+    for comparison in comparisons:
+        if comparison.is_worse:
+            worse = comparison.metrics_with_verdict(ComparisonVerdict.WORSE)
+            texts.append(f"{comparison.title}: {_listed(worse, with_changes=False)}")
+    return "; ".join(texts)
 
 
 def side_lines(comparison: RunComparison) -> list[str]:

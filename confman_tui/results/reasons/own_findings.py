@@ -1,9 +1,12 @@
 """The findings that a run or a series has by itself: those of its checks, and those that follow from what it measured,
-such as a failed threshold."""
+such as a failed threshold.
+
+Each `Finding` has the exit code that it leads to. One that is built here with ``EXIT_OK`` is a warning.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
@@ -21,7 +24,7 @@ from confman_tui.history.statement import Statement
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
-from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.results.model import Repetition, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.reasons.statements import (
     CountNotReached,
     GeneratorWasLimit,
@@ -49,37 +52,35 @@ def unsaved_file_finding(error_message: str) -> Finding:
 
 def troubles_of(run: ScenarioResult) -> list[Finding]:
     """Return the run's failures that have nothing to do with its metrics: an interruption, or a file not saved."""
-    recorded = (finding for part in run.parts or [run] for finding in part.findings if not finding.check)
-    saved = (Finding.of_saved_reason(reason) for part in run.parts or [run] for reason in part.troubles)
-    return list({finding.identity: finding for finding in (*recorded, *saved)}.values())
+    repeats = run.parts or [run]
+    troubles = []
+    for repeat in repeats:
+        troubles += [finding for finding in repeat.findings if not finding.check]
+    for repeat in repeats:
+        troubles += [Finding.of_saved_reason(reason) for reason in repeat.troubles]
+    without_duplicates = {trouble.identity: trouble for trouble in troubles}
+    return list(without_duplicates.values())
 
 
 def run_findings(run: ScenarioResult) -> Iterator[Finding]:
-    """Yield all findings of a run. Of repeats, they are those of the totals, which no verdict relies on."""
+    """Yield all findings of a run. Those of the parent of repeats are about totals, and no verdict relies on them."""
     outcome = run.outcome
+    repeats = repetitions_of(run)
+    # a repeat is unmeasured if it was stopped before its first measured request, as in its warm-up
+    unmeasured = 0
+    if not run.aborted:
+        unmeasured = sum(repeat.stopped_early and not repeat.requests for repeat in repeats)
+
     troubles = troubles_of(run)
     yield from troubles
     yield from findings_of(run)
     if outcome.invalid:
         yield Finding.of_statement(EXIT_WORKER_FAILED, ResultsInvalid(why=outcome.invalid))
-    repeats = repetitions_of(run)
-    unmeasured = 0 if run.aborted else sum(repeat.stopped_early and not repeat.requests for repeat in repeats)
-    lacks_data = any(threshold.state is ThresholdState.UNKNOWN for threshold in run.thresholds)
-    if unmeasured == len(repeats) or (unmeasured and lacks_data):
-        word = Reason.STOPPED_IN_WARMUP if run.warmup_s else Reason.STOPPED_EARLY
-        yield Finding.of_statement(EXIT_INCONCLUSIVE, NothingMeasured(stop=word))
-    if fruitless := sum(repeat.requests == repeat.failures for repeat in repeats) - unmeasured:
-        code = EXIT_INCONCLUSIVE if run.was_load_unobserved else EXIT_NO_SUCCESS
-        yield Finding.of_statement(code, NoSuccess(runs=fruitless, of=len(repeats)))
+    yield from _missing_success_findings(run, repeats, unmeasured)
     yield from _threshold_findings(run, has_unmeasured_run=unmeasured > 0)
-    if (bound := run.generator_bound) is not None:
-        statement = GeneratorWasLimit(
-            why=bound.reason, seconds=bound.seconds, advice=bound.fitting_advice, bottleneck=bound.bottleneck
-        )
-        yield Finding.of_statement(EXIT_GENERATOR_BOUND if run.strict else EXIT_OK, statement).with_bottleneck(
-            bound.bottleneck
-        )
-    if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
+    yield from _generator_findings(run)
+    is_stop_explained = run.aborted or troubles or unmeasured == len(repeats)
+    if outcome.stopped_early and not is_stop_explained:
         yield Finding.of_statement(EXIT_OK, StoppedEarly(seconds=run.duration_s))
     yield from _count_findings(run)
     yield from _uncounted_request_findings(run)
@@ -87,10 +88,37 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
         yield Finding.of_statement(EXIT_OK, NotSteady(run.trend))
 
 
+def _missing_success_findings(run: ScenarioResult, repeats: Sequence[Repetition], unmeasured: int) -> Iterator[Finding]:
+    """Report repeats without a successful request: the ``unmeasured`` ones, and those that ran but had none."""
+    threshold_lacks_data = any(threshold.state is ThresholdState.UNKNOWN for threshold in run.thresholds)
+    if unmeasured == len(repeats) or (unmeasured and threshold_lacks_data):
+        stop = Reason.STOPPED_IN_WARMUP if run.warmup_s else Reason.STOPPED_EARLY
+        yield Finding.of_statement(EXIT_INCONCLUSIVE, NothingMeasured(stop=stop))
+
+    without_success = sum(repeat.requests == repeat.failures for repeat in repeats)
+    ran_without_success = without_success - unmeasured
+    if ran_without_success:
+        code = EXIT_INCONCLUSIVE if run.was_load_unobserved else EXIT_NO_SUCCESS
+        yield Finding.of_statement(code, NoSuccess(runs=ran_without_success, of=len(repeats)))
+
+
+def _generator_findings(run: ScenarioResult) -> Iterator[Finding]:
+    """Warn if this machine, and not the cluster, limited the run. With ``--strict`` that is a failure."""
+    bound = run.generator_bound
+    if bound is None:
+        return
+    statement = GeneratorWasLimit(
+        why=bound.reason, seconds=bound.seconds, advice=bound.fitting_advice, bottleneck=bound.bottleneck
+    )
+    code = EXIT_GENERATOR_BOUND if run.strict else EXIT_OK
+    yield Finding.of_statement(code, statement).with_bottleneck(bound.bottleneck)
+
+
 def _threshold_findings(run: ScenarioResult, *, has_unmeasured_run: bool) -> Iterator[Finding]:
     for threshold in run.thresholds:
-        lacks_data = threshold.state is ThresholdState.UNKNOWN
-        if (threshold.failed or threshold.is_in_doubt) and not (has_unmeasured_run and lacks_data):
+        if has_unmeasured_run and threshold.state is ThresholdState.UNKNOWN:
+            continue  # the finding that nothing was measured explains it
+        if threshold.failed or threshold.is_in_doubt:
             yield threshold_finding(threshold)
 
 
@@ -105,17 +133,24 @@ def _uncounted_request_findings(run: ScenarioResult) -> Iterator[Finding]:
     """Warn of the requests that are in no metric. A run of 0.9.0 or earlier keeps its verdict: its last few requests
     were often not sent, however fast the cluster was."""
     outcomes = [part.outcome for part in run.parts or [run] if part.outcome.window_s is not None]
-    if never_sent := sum(outcome.not_started for outcome in outcomes):
+    never_sent = sum(outcome.not_started for outcome in outcomes)
+    if never_sent:
         due = sum(outcome.requests + outcome.not_started for outcome in outcomes if outcome.not_started)
         yield Finding.of_statement(EXIT_OK, NeverSent(count=never_sent, due=due))
-    if hung := sum(outcome.hung_requests for outcome in outcomes):
+    hung = sum(outcome.hung_requests for outcome in outcomes)
+    if hung:
         yield Finding.of_statement(EXIT_OK, RequestsHung(count=hung))
 
 
 def threshold_finding(threshold: ThresholdOutcome) -> Finding:
-    """Return the reason for a threshold that failed, or is in doubt."""
-    codes = {ThresholdState.PASSED: EXIT_OK, ThresholdState.INCONCLUSIVE: EXIT_INCONCLUSIVE}
-    return Finding.of_statement(codes.get(threshold.state, EXIT_THRESHOLD), threshold_statement(threshold))
+    """Return the reason for a threshold that failed, or the warning for one that passed but is in doubt."""
+    if threshold.state == ThresholdState.PASSED:
+        code = EXIT_OK
+    elif threshold.state == ThresholdState.INCONCLUSIVE:
+        code = EXIT_INCONCLUSIVE
+    else:
+        code = EXIT_THRESHOLD
+    return Finding.of_statement(code, threshold_statement(threshold))
 
 
 def threshold_statement(threshold: ThresholdOutcome) -> Statement:
@@ -133,17 +168,20 @@ def series_findings(series: RunSeries) -> Iterator[Finding]:
 
 
 def _capacity_findings(series: RunSeries, capacity: Capacity) -> Iterator[Finding]:
-    yield from (Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, text) for text in capacity.unmet)
+    for text in capacity.unmet:
+        yield Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, text)
     if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
         yield Finding.of_statement(EXIT_OK, SearchThrottled())
+
     if capacity.rps is None:
-        measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
-        code = EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE
-        yield Finding.of_statement(
-            code, NoRateSustained(capacity.result_text, is_measured=measured, is_unreliable=capacity.is_unreliable)
-        )
+        # No rate was sustained. That is the cluster's failure only if neither we nor a stop ended the search.
+        was_cut_off = capacity.generator_bound or series.stopped_early
+        is_measured = capacity.lowest_failed_trial is not None and not was_cut_off
+        statement = NoRateSustained(capacity.result_text, is_measured=is_measured, is_unreliable=capacity.is_unreliable)
+        yield Finding.of_statement(EXIT_THRESHOLD if is_measured else EXIT_INCONCLUSIVE, statement)
     elif capacity.bottleneck:
-        code = EXIT_GENERATOR_BOUND if capacity.generator_bound and series.points[0].results[0].strict else EXIT_OK
+        fails_as_strict = capacity.generator_bound and series.points[0].results[0].strict
+        code = EXIT_GENERATOR_BOUND if fails_as_strict else EXIT_OK
         yield Finding.of_reason(code, Reason.GENERATOR_BOUND, capacity.result_text).with_bottleneck(capacity.bottleneck)
     elif capacity.cut_short:
         word = Reason.STOPPED_EARLY if series.stopped_early else Reason.LIMIT_NOT_FOUND

@@ -24,28 +24,46 @@ def importance_ranks(incidents: Sequence[Incident]) -> list[int]:
 
     Of equally long ones, that nearest to the first violation counts first, or else the earliest.
     """
-    key = [index for index, incident in enumerate(incidents) if incident.kind in KEY_KINDS]
-    faults = [index for index in key if incidents[index].kind is IncidentKind.FAULT]
-    violations = [index for index in key if incidents[index].kind is IncidentKind.VIOLATION]
-    fault_of: dict[int, int] = {}
-    costs = [round(incident.cost_s, 2) for incident in incidents]
-    for index in key:
-        if (cause := incidents[index].fault) is None:
-            continue
-        if place := bisect_right(faults, cause.at + _SAME_TIME_S, key=lambda fault: incidents[fault].at):
-            fault = faults[place - 1]
-            fault_of[index] = fault
-            costs[fault] = max(costs[fault], costs[index])
-    centre = violations[0] if violations else 0
-    longest_first = sorted(key, key=lambda index: (-costs[index], abs(index - centre)))
 
-    def of_kind(kind: IncidentKind) -> list[int]:
-        return [index for index in longest_first if incidents[index].kind is kind]
+    def of_kind(kind: IncidentKind, indexes: Sequence[int]) -> list[int]:
+        return [index for index in indexes if incidents[index].kind is kind]
 
-    leading_up = [index for index in key if index < violations[0]][-_INCIDENTS_BEFORE_VIOLATION:] if violations else []
-    elections = of_kind(IncidentKind.ELECTION)
-    worst = [*elections[:1], *of_kind(IncidentKind.OUTAGE)[:1]]
-    their_faults = [fault_of[index] for index in worst if index in fault_of]
-    order = [*violations, *leading_up, *worst, *their_faults, *elections, *longest_first, *range(len(incidents))]
+    # All lists here hold indexes into `incidents`.
+    everything = range(len(incidents))
+    key_incidents = [index for index in everything if incidents[index].kind in KEY_KINDS]
+    violations = of_kind(IncidentKind.VIOLATION, key_incidents)
+    first_violation = violations[0] if violations else 0
+    before_violation = [index for index in key_incidents if index < first_violation]
+
+    fault_by_effect = _fault_by_effect(incidents, key_incidents, of_kind(IncidentKind.FAULT, key_incidents))
+    lengths_s = [round(incident.cost_s, 2) for incident in incidents]
+    for effect, fault in fault_by_effect.items():
+        lengths_s[fault] = max(lengths_s[fault], lengths_s[effect])
+    longest_first = sorted(key_incidents, key=lambda index: (-lengths_s[index], abs(index - first_violation)))
+    elections = of_kind(IncidentKind.ELECTION, longest_first)
+    outages = of_kind(IncidentKind.OUTAGE, longest_first)
+    worst = elections[:1] + outages[:1]
+
+    order = violations + before_violation[-_INCIDENTS_BEFORE_VIOLATION:]
+    order += worst
+    order += [fault_by_effect[index] for index in worst if index in fault_by_effect]
+    order += elections
+    order += longest_first
+    order += everything
+    # an incident that is listed several times keeps its first place
     rank_by_index = {index: rank for rank, index in enumerate(dict.fromkeys(order))}
-    return [rank_by_index[index] for index in range(len(incidents))]
+    return [rank_by_index[index] for index in everything]
+
+
+def _fault_by_effect(incidents: Sequence[Incident], effects: Sequence[int], faults: Sequence[int]) -> dict[int, int]:
+    """Find the entry of the fault that each effect names as its cause: the last fault that is not later than that."""
+    fault_times = [incidents[fault].at for fault in faults]
+    fault_by_effect = {}
+    for effect in effects:
+        cause = incidents[effect].fault
+        if cause is None:
+            continue
+        faults_until_then = bisect_right(fault_times, cause.at + _SAME_TIME_S)
+        if faults_until_then:
+            fault_by_effect[effect] = faults[faults_until_then - 1]
+    return fault_by_effect
