@@ -16,6 +16,7 @@ def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Grap
     """Return the limited latency of each finished trial against its rate, the limit, and the running trial's rate."""
     sustained: list[Point] = []
     failed: list[Point] = []
+    inconclusive: list[Point] = []
     marks: list[Mark] = []
     for point, trial in zip(series.points, capacity.trials, strict=False):
         thresholds = point.results[0].thresholds
@@ -26,6 +27,8 @@ def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Grap
             marks.append(Mark(trial.rate, "no latency", "alarm"))
         elif trial.outcome is TrialOutcome.SUSTAINED:
             sustained.append((trial.rate, latency_us / 1000))
+        elif trial.local_limits:
+            inconclusive.append((trial.rate, latency_us / 1000))
         else:
             failed.append((trial.rate, latency_us / 1000))
     if capacity.next_rate is not None:
@@ -35,14 +38,16 @@ def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Grap
     rates = [trial.rate for trial in capacity.trials] + [capacity.next_rate or 0]
     x = Axis(0.0, max(*rates, 1) * _ROOM_FOR_LABEL, unit=AxisUnit.PER_SECOND)
     limit_ms = limit_us / 1000
-    latencies_ms = [limit_ms, *(latency_ms for _, latency_ms in sustained + failed)]
+    latencies_ms = [limit_ms, *(latency_ms for _, latency_ms in sustained + failed + inconclusive)]
     if max(latencies_ms) > _MAX_LINEAR_LIMITS * limit_ms:
         y = Axis.log_covering(latencies_ms)
     else:
         y = Axis.up_to(max(latencies_ms), unit=AxisUnit.MILLISECONDS)
-    lines = (
-        Line("warn", f"limit: {capacity.objective}", [(0.0, limit_ms), (x.high, limit_ms)], short_name="limit"),
+    limit = Line("warn", f"limit: {capacity.objective}", [(0.0, limit_ms), (x.high, limit_ms)], short_name="limit")
+    trials = (
         Line("ok", "sustained", sorted(sustained), "dots"),
         Line("alarm", "not sustained", sorted(failed), "crosses"),
+        Line("text", "inconclusive", sorted(inconclusive), "crosses"),
     )
+    lines = (limit, *(line for line in trials if line.points))
     return Graph(f"Latency by offered {capacity.unit}", "Milliseconds.", x, y, lines, tuple(marks))

@@ -113,7 +113,9 @@ def _shortest_span_covering(seconds: float, tolerance: float = 0.0) -> float:
 class TimeWindow:
     """The visible period: its length in seconds (one of `ZOOM_SPANS_S`), and whether it is live, frozen or scrolled."""
 
-    def __init__(self, span: float = 60.0) -> None:
+    def __init__(self, span: float = 60.0, growth_factor: float = FIRST_SPAN_GROWTH_FACTOR) -> None:
+        """The axis grows by ``growth_factor`` while the data is shorter than ``span``."""
+        self._growth_factor = growth_factor
         if span not in ZOOM_SPANS_S:
             allowed = ", ".join(f"{seconds:g}" for seconds in ZOOM_SPANS_S)
             raise ValueError(f"span {span:g} s; allowed: {allowed}")
@@ -222,7 +224,7 @@ class TimeWindow:
         if self.data_start is not None and not self._span_is_chosen:
             data_age_s = now - self.data_start
             if data_age_s < self.span:
-                span = min(_grown(FIRST_SPAN_S, FIRST_SPAN_GROWTH_FACTOR, data_age_s), self.span)
+                span = min(_grown(FIRST_SPAN_S, self._growth_factor, data_age_s), self.span)
                 self._growing_span_s = span
                 return TimeAxis(self.data_start, self.data_start + span, now, live=False)
 

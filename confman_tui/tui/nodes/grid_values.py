@@ -154,7 +154,7 @@ class NodeValues:
         if durations.mean_ms is None or activity is None:
             return
         period = f"over {max(activity.until - activity.since, 1):.0f} s"
-        yield self._cell(name, f"{short_milliseconds(durations.mean_ms)} {period}")
+        yield self._cell(name, f"{card_parts.mean_text(durations.mean_ms)} {period}")
         peak = short_milliseconds(durations.peak_ms)
         is_slow = durations.slowest_over_ms >= SLOW_MS
         if durations.p99_ms is None:

@@ -32,6 +32,7 @@ _SHARED_ACTIONS = ("logs", "failures", "search", "fault", "revive", "kill", "pau
 _LANE_AND_AXIS_ROWS = 3
 _MIN_LOG_ROWS = 2
 _LOG_SHARE = 0.1
+_AXIS_GROWTH_FACTOR = 1.1
 _MARGINS = (4, 3)
 """The columns and rows that the header and the box's border, padding and scrollbar take."""
 
@@ -78,7 +79,7 @@ class NodeScreen(Dialog[None]):
 
     def __init__(self, node: str, renderer: ChartRenderer) -> None:
         super().__init__()
-        self.window = TimeWindow(ZOOM_SPANS_S[-1])
+        self.window = TimeWindow(ZOOM_SPANS_S[-1], _AXIS_GROWTH_FACTOR)
         """Not the dashboard's, which stays on a finished run."""
         self._header = Header()
         self._box = Box(id="node")

@@ -288,8 +288,12 @@ def _durations_part(name: str, durations: Durations, theme: ThemeStyles, *, rank
     if durations.mean_ms is None:
         return Part("")
     if durations.slowest_over_ms < SLOW_MS:
-        mean = numbers.short_milliseconds(durations.mean_ms) if durations.mean_ms >= 0.05 else "<0.1 ms"
+        mean = mean_text(durations.mean_ms)
         return Part(f"{name} {mean}", theme.dim, rank=rank)
     if durations.p99_ms is None:
         return Part(f"▲ {name} over {numbers.short_milliseconds(durations.slowest_over_ms)}", theme.warn)
     return Part(f"▲ {name} p99 {numbers.short_milliseconds(durations.p99_ms)}", theme.warn)
+
+
+def mean_text(mean_ms: float) -> str:
+    return numbers.short_milliseconds(mean_ms) if mean_ms >= 0.05 else "<0.1 ms"

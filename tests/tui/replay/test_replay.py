@@ -187,7 +187,7 @@ async def test_help_and_palette_offer_the_keys_of_a_replay_only(tmp_path):
         await replay.press("question_mark")
         await replay.pilot.pause()
         text = "\n".join(replay.lines())
-        assert "Pause the replay; press again to resume" in text
+        assert "Pause or resume" in text
         assert "Kill the leader" not in text
         assert not re.search(r"Run write-10u", text)
 
