@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from math import inf
+from typing import NamedTuple
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.numbers import plural_s
@@ -25,6 +26,19 @@ from confman_tui.settings.faults.kinds import (
 )
 from confman_tui.settings.faults.schedule import ALL, REVIVE, FaultStep, Schedule, waits_for_events
 from confman_tui.settings.faults.waits import STEP_PREFIX
+
+_CommandsOf = Callable[[FaultStep, FaultKind], Sequence[str]]
+"""Returns the commands for a step's fault or its undo, given as the kind; none if its node is not known yet."""
+
+
+class _Action(NamedTuple):
+    """A step's fault, or its undo."""
+
+    at_s: float
+    goes_last: bool
+    """Among the actions of one time, earlier faults are undone before new ones begin."""
+    step: FaultStep
+    kind: FaultKind
 
 
 def restart_order(injector: FaultInjector) -> list[str]:
@@ -60,16 +74,20 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         return preview_power_cut(injector, kind)
     targets = restart_order(injector) if fault == ROLLING_RESTART else [view.leader]
     plans = [injector.preview(kind, node) for node in targets]
-    lines = [line for plan in plans for line in plan.commands]
+    lines: list[str] = []
+    for plan in plans:
+        lines += plan.commands
     if fault == ROLLING_RESTART:
         lines.append("# if the leadership moves meanwhile, the new leader goes last")
     elif rounds > 1:
         lines.append(f"# then {rounds - 1} more time{plural_s(rounds - 1)}, for the leader at that time:")
         lines += [_command_template(injector.fault_methods, action) for action in (kind, UNDONE_BY[kind])]
+
     warning = plans[0].warning
-    if rounds > 1 or fault == ROLLING_RESTART:
+    if rounds > 1 or fault == ROLLING_RESTART:  # later rounds may hit any node
         of_any_node = check_possible_targets(injector, kind, view.membership.endpoints)
-        warning = " ".join([warning, *(text for text in of_any_node if text not in warning)]).strip()
+        further = [text for text in of_any_node if text not in warning]
+        warning = " ".join([warning, *further]).strip()
     if kind.ends_process and injector.fault_methods.why_unsupported(FaultKind.RESTART):
         warning += f" The {PAST_TENSE[kind]} node stays down, and the drill ends, unless something else starts it."
     return replace(plans[0], commands=tuple(lines), warning=warning)
@@ -84,35 +102,47 @@ def preview_undo_all(injector: FaultInjector) -> list[FaultPlan]:
     return plans
 
 
-def schedule_commands(
-    schedule: Schedule,
-    fault_methods: FaultInjectionMethods,
-    commands_of: Callable[[FaultStep, FaultKind], Sequence[str]],
-) -> list[str]:
+def schedule_commands(schedule: Schedule, fault_methods: FaultInjectionMethods, commands_of: _CommandsOf) -> list[str]:
     """List a schedule's fault and undo commands by time; where ``commands_of`` returns none, show a template."""
+
+    def lines_of(step: FaultStep, kind: FaultKind, comment: str) -> list[str]:
+        commands = commands_of(step, kind) or [_command_template(fault_methods, kind)]
+        return [f"{command}  # {comment}" for command in commands]
+
+    lines = []
     if waits_for_events(schedule):  # the times are not known, so each undo follows its fault
-        return [
-            f"{line}  # {step if kind is step.kind else f'to undo step {number}'}"
-            for number, step in enumerate(schedule, 1)
-            if step.kind is not None
-            for kind in (step.kind, UNDONE_BY[step.kind])
-            for line in commands_of(step, kind) or [_command_template(fault_methods, kind)]
-        ]
-    actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
-    for at, step in enumerate(schedule):
-        if step.kind is not None:
-            targets = (ALL, step.target, step.peer, f"{STEP_PREFIX}{at + 1}")
-            revived = [entry.at_s for entry in schedule[at:] if entry.verb == REVIVE and entry.target in targets]
-            undone_s = min([inf if step.for_s is None else step.ends_s, *revived])
-            actions += [
-                (step.at_s, True, step, step.kind),
-                (undone_s, undone_s == step.at_s, step, UNDONE_BY[step.kind]),
-            ]
-    return [
-        f"{line}  # {'at the end' if at_s == inf else f'@{at_s:g}s'}, {step.target}"
-        for at_s, _, step, kind in sorted(actions, key=lambda action: action[:2])
-        for line in commands_of(step, kind) or [_command_template(fault_methods, kind)]
-    ]
+        for number, step in enumerate(schedule, 1):
+            if step.kind is not None:
+                lines += lines_of(step, step.kind, f"{step}")
+                lines += lines_of(step, UNDONE_BY[step.kind], f"to undo step {number}")
+    else:
+        for action in _actions_by_time(schedule):
+            when = "at the end" if action.at_s == inf else f"@{action.at_s:g}s"
+            lines += lines_of(action.step, action.kind, f"{when}, {action.step.target}")
+    return lines
+
+
+def _actions_by_time(schedule: Schedule) -> list[_Action]:
+    actions = []
+    for index, step in enumerate(schedule):
+        if step.kind is None:
+            continue
+        actions.append(_Action(step.at_s, goes_last=True, step=step, kind=step.kind))
+        undone_s = _undone_at_s(schedule, index)
+        is_undone_at_once = undone_s == step.at_s  # its undo must still follow it
+        actions.append(_Action(undone_s, goes_last=is_undone_at_once, step=step, kind=UNDONE_BY[step.kind]))
+    return sorted(actions, key=lambda action: (action.at_s, action.goes_last))
+
+
+def _undone_at_s(schedule: Schedule, index: int) -> float:
+    """Return when a step's fault ends: after its duration, or by a later ``revive``; inf if it lasts to the end."""
+    step = schedule[index]
+    undone_s = inf if step.for_s is None else step.ends_s
+    targets_that_include_it = (ALL, step.target, step.peer, f"{STEP_PREFIX}{index + 1}")
+    for later in schedule[index:]:
+        if later.verb == REVIVE and later.target in targets_that_include_it:
+            undone_s = min(undone_s, later.at_s)
+    return undone_s
 
 
 def _command_template(fault_methods: FaultInjectionMethods, kind: FaultKind) -> str:

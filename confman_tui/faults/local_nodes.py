@@ -1,4 +1,9 @@
-"""Finds the nodes that run on this machine, and their processes, and tells those from tunnels and proxies."""
+"""Finds the nodes that run on this machine, and their processes, and tells those from tunnels and proxies.
+
+The process that listens at a node's address need not be the node: it may be ``ssh -L``, Docker's proxy or a load
+balancer, whose CPU and memory say nothing about the node. `processes_of` leaves out such forwarders by their names.
+`NodeIdentifier` also finds those of other names, by their TCP connections ("links") and open files.
+"""
 
 from __future__ import annotations
 
@@ -17,9 +22,26 @@ from confman_tui.faults.local_process import WILDCARD_ADDRESSES, listening_socke
 
 _FORWARDERS = frozenset(
     {
-        *("docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"),
-        *("com.docker.backend", "gvproxy", "vpnkit", "passt", "pasta.avx2", "sshd", "stunnel"),
-        *("haproxy", "nginx", "envoy", "caddy", "traefik"),
+        "docker-proxy",
+        "rootlessport",
+        "rootlesskit",
+        "slirp4netns",
+        "pasta",
+        "ssh",
+        "socat",
+        "kubectl",
+        "com.docker.backend",
+        "gvproxy",
+        "vpnkit",
+        "passt",
+        "pasta.avx2",
+        "sshd",
+        "stunnel",
+        "haproxy",
+        "nginx",
+        "envoy",
+        "caddy",
+        "traefik",
     }
 )
 """Proxies that may listen in place of a node: their CPU is not the node's."""
@@ -28,44 +50,60 @@ _BRIDGE_PREFIXES = ("docker", "br-", "veth", "virbr", "cni", "podman", "lxc", "l
 _MIN_RETRY_S = 0.5
 _MAX_RETRY_S = 60.0
 
+_Subnet = ipaddress.IPv4Network | ipaddress.IPv6Network
+
 
 def _resolve_host(node: str) -> frozenset[str]:
     """Return the IP addresses of the node's host; empty if the lookup fails."""
     try:
-        found = socket.getaddrinfo(host_of(node), port_of(node), type=socket.SOCK_STREAM)
+        entries = socket.getaddrinfo(host_of(node), port_of(node), type=socket.SOCK_STREAM)
     except OSError:
         return frozenset()
-    return frozenset(str(entry[4][0]).partition("%")[0] for entry in found)
+    return frozenset(_without_zone(str(socket_address[0])) for *_, socket_address in entries)
+
+
+def _without_zone(address: str) -> str:
+    """Strip the interface from an IPv6 address such as ``fe80::1%eth0``."""
+    return address.partition("%")[0]
 
 
 def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
     """Return the nodes at a loopback or local address. Blocks on DNS lookups, so not for an event loop."""
-    own: set[str] = set()
+    own_addresses: set[str] = set()
     with suppress(*PROCESS_ERRORS):
-        own = {
-            address.address.partition("%")[0]
-            for addresses in psutil.net_if_addrs().values()
-            for address in addresses
-            if address.family in (socket.AF_INET, socket.AF_INET6)
-        }
-    return tuple(node for node in nodes if is_loopback(node) or _resolve_host(node) & own)
+        for addresses in psutil.net_if_addrs().values():
+            for address in addresses:
+                if address.family in (socket.AF_INET, socket.AF_INET6):
+                    own_addresses.add(_without_zone(address.address))
+    return tuple(node for node in nodes if is_loopback(node) or _resolve_host(node) & own_addresses)
 
 
 def bridged_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
     """Return the nodes in this machine's containers or virtual machines, by their subnet. Blocks on DNS lookups."""
+    try:
+        subnets = _bridge_subnets()
+    except (*PROCESS_ERRORS, ValueError):
+        return ()
+    bridged = []
+    for node in nodes:
+        if any(_is_in_subnet(node, subnet) for subnet in subnets):
+            bridged.append(node)
+    return tuple(bridged)
+
+
+def _bridge_subnets() -> list[_Subnet]:
     subnets = []
-    with suppress(*PROCESS_ERRORS, ValueError):
-        subnets = [
-            ipaddress.ip_network(f"{address.address}/{address.netmask}", strict=False)
-            for name, addresses in psutil.net_if_addrs().items()
-            for address in addresses
-            if name.startswith(_BRIDGE_PREFIXES) and address.family == socket.AF_INET
-        ]
-    return tuple(
-        node
-        for node in nodes
-        if any(ipaddress.ip_address(host) in subnet for subnet in subnets for host in _resolve_host(node))
-    )
+    for interface, addresses in psutil.net_if_addrs().items():
+        if not interface.startswith(_BRIDGE_PREFIXES):
+            continue
+        for address in addresses:
+            if address.family == socket.AF_INET:
+                subnets.append(ipaddress.ip_network(f"{address.address}/{address.netmask}", strict=False))
+    return subnets
+
+
+def _is_in_subnet(node: str, subnet: _Subnet) -> bool:
+    return any(ipaddress.ip_address(address) in subnet for address in _resolve_host(node))
 
 
 def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
@@ -74,23 +112,24 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
         sockets = listening_sockets()
     except PROCESS_ERRORS:
         return {}
-    found: dict[str, psutil.Process] = {}
+    processes: dict[str, psutil.Process] = {}
     for node in nodes:
-        here = [
+        listeners_at_port = [
             (strip_ipv4_mapped_prefix(address), pid)
             for address, port, pid in sockets
             if port == port_of(node) and pid is not None
         ]
         addresses = _resolve_host(node)
-        exact = {pid for address, pid in here if address in addresses}
-        pids = exact or {pid for address, pid in here if address in WILDCARD_ADDRESSES}
+        pids = {pid for address, pid in listeners_at_port if address in addresses}
+        if not pids:
+            pids = {pid for address, pid in listeners_at_port if address in WILDCARD_ADDRESSES}
         if not pids:
             continue
         with suppress(*PROCESS_ERRORS):
             process = psutil.Process(min(pids))
             if not is_known_forwarder(process):
-                found[node] = process
-    return found
+                processes[node] = process
+    return processes
 
 
 def is_known_forwarder(process: psutil.Process) -> bool:
@@ -121,42 +160,67 @@ class NodeIdentifier:
             self._candidates = dict(processes)
             self._retry_at = now
             self._retry_s = _MIN_RETRY_S
-        if now >= self._retry_at and any(self._identified.get(node) is not processes[node] for node in processes):
+        if now >= self._retry_at and len(self._identified_among(processes)) < len(processes):
             self._retry_at = now + self._retry_s
             self._retry_s = min(2 * self._retry_s, _MAX_RETRY_S)
             self._identified |= {node: processes[node] for node in _nodes_themselves(processes)}
+        return self._identified_among(processes)
+
+    def _identified_among(self, processes: Mapping[str, psutil.Process]) -> dict[str, psutil.Process]:
         return {node: process for node, process in processes.items() if self._identified.get(node) is process}
 
 
 def _nodes_themselves(processes: Mapping[str, psutil.Process]) -> set[str]:
     """Return the nodes whose listening process is known to be the node, and not a tunnel or proxy of any name.
 
-    A tunnel is connected to what lies behind it, and stores nothing. A node is connected to another node or else, if it
-    is alone or has its peers on other sockets, to nothing but its clients, and writes a file. One whose peers
-    run elsewhere has a database: a file that it both reads and writes, unlike a tunnel's log. Blocks for some ms."""
+    A tunnel is connected to what lies behind it, and stores nothing. So any of these signs shows a node:
+
+    - It is connected to another node.
+    - It is connected only to its clients, and writes a file. Such a node is alone, or has its peers on other sockets.
+    - It has a database: a file that it both reads and writes, unlike a tunnel's log. Its peers may run elsewhere.
+
+    Blocks for some ms.
+    """
     pids = [process.pid for process in processes.values()]
-    sockets = {}
+    sockets_by_node = {}
     for node, process in processes.items():
-        with suppress(*PROCESS_ERRORS):
-            if pids.count(process.pid) == 1:
-                sockets[node] = _Sockets.of(process)
-    owners = {link: node for node, own in sockets.items() for link in own.links}
+        if pids.count(process.pid) == 1:  # a process that listens for several nodes is none of them
+            with suppress(*PROCESS_ERRORS):
+                sockets_by_node[node] = _Sockets.of(process)
+
+    owners: dict[tuple[int, int], str] = {}
+    for node, sockets in sockets_by_node.items():
+        owners.update(dict.fromkeys(sockets.links, node))
+
     return {
         node
-        for node, own in sockets.items()
-        if _is_linked_like_a_node(node, sockets, owners)
-        or (own.has_only_clients and _writes_a_file(processes[node]))
-        or "r+" in _modes_of_files(processes[node])
+        for node, sockets in sockets_by_node.items()
+        if _is_linked_like_a_node(node, sockets_by_node, owners) or _stores_like_a_node(processes[node], sockets)
     }
 
 
+def _stores_like_a_node(process: psutil.Process, sockets: _Sockets) -> bool:
+    if sockets.has_only_clients and _writes_a_file(process):
+        return True
+    return "r+" in _modes_of_files(process)
+
+
 def _is_linked_like_a_node(node: str, sockets: Mapping[str, _Sockets], owners: Mapping[tuple[int, int], str]) -> bool:
-    """Return whether the process is connected to another node, unless it only opens connections to one port of one of
-    several others, as a tunnel to a listed node does. ``owners`` names the node at the local end of each link."""
+    """Return whether the process is connected to another node, and not just as a tunnel to that node would be.
+    ``owners`` names the node at the local end of each link."""
     own = sockets[node]
-    links = [(local, remote) for local, remote in own.links if owners.get((remote, local), node) != node]
-    is_called = any(local in own.ports for local, _ in links)
-    return bool(links) and (is_called or len({remote for _, remote in links}) > 1 or len(sockets) == 2)
+    links_to_nodes = []
+    for local_port, remote_port in own.links:
+        node_at_other_end = owners.get((remote_port, local_port))
+        if node_at_other_end not in (None, node):
+            links_to_nodes.append((local_port, remote_port))
+    if not links_to_nodes:
+        return False
+
+    # A tunnel to a listed node only opens connections, and all to one port. Of two nodes, one may look the same.
+    is_called = any(local_port in own.ports for local_port, _ in links_to_nodes)
+    remote_ports = {remote_port for _, remote_port in links_to_nodes}
+    return is_called or len(remote_ports) > 1 or len(sockets) == 2
 
 
 class _Sockets(msgspec.Struct, frozen=True):
@@ -167,17 +231,24 @@ class _Sockets(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, process: psutil.Process) -> _Sockets:
-        found = process.net_connections(kind="tcp")
-        return cls(
-            frozenset(connection.laddr.port for connection in found if connection.status == psutil.CONN_LISTEN),
-            frozenset((connection.laddr.port, connection.raddr.port) for connection in found if connection.raddr),
-        )
+        ports = set()
+        links = set()
+        for connection in process.net_connections(kind="tcp"):
+            if connection.status == psutil.CONN_LISTEN:
+                ports.add(connection.laddr.port)
+            if connection.raddr:
+                links.add((connection.laddr.port, connection.raddr.port))
+        return cls(frozenset(ports), frozenset(links))
 
     @property
     def has_only_clients(self) -> bool:
         """Whether it has connections, and opened none of them, except to itself."""
-        own = (local in self.ports or (remote, local) in self.links for local, remote in self.links)
-        return bool(self.links) and all(own)
+        for local_port, remote_port in self.links:
+            was_accepted = local_port in self.ports
+            leads_to_itself = (remote_port, local_port) in self.links
+            if not (was_accepted or leads_to_itself):
+                return False
+        return bool(self.links)
 
 
 def _writes_a_file(process: psutil.Process) -> bool:

@@ -1,12 +1,14 @@
 """Divides a write downtime into parts, each with its own cause. No I/O.
 
-The polls divide it into stretches with and without a leader, and the writes that were sent under a leader tell whether
-that one was slow or refused them. What is usual around an election counts as "no leader", so that an ordinary election
-has one part:
+A write downtime is a time in which no write was acknowledged. `DowntimeDivider.divide` takes three steps:
 
-- the time since a fault removed the old leader, which may go on claiming to lead, or else its last `_FALTERING_S` if
-  the downtime or a missed poll began only then;
-- the new leader's time, if that is less than `NEW_LEADER_GRACE_S`.
+1. The polls cut the downtime into "stretches", each with one leader or without any.
+2. The stretches are smoothed, so that an ordinary election is a single one. These times count as "no leader" too:
+   - the time since a fault removed the old leader, which may go on claiming to lead;
+   - without a fault, the old leader's last `_FALTERING_S`, if the downtime or a missed poll began only then;
+   - the new leader's time, if that is less than `NEW_LEADER_GRACE_S`.
+3. A stretch without a leader becomes one part. In a stretch with a leader, the failed writes tell whether that leader
+   was slow or refused them. They are counted by "slot": the `_SLOT_S` in which they were sent.
 
 Example: writes time out from 0 s. The leader misses a poll at 20 s and at 61 s, and is lost at 63 s. Another leads from
 65.7 s, and acknowledges a write at 66 s. The parts are 61 s of slow writes, and 5 s without a leader.
@@ -17,7 +19,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import groupby, pairwise
+from itertools import chain, groupby, pairwise
 from math import ceil, floor
 from typing import NamedTuple
 
@@ -52,6 +54,8 @@ def why_no_leader_is_seen(view: ClusterView) -> DowntimeKind | None:
 
 
 class _Change(NamedTuple):
+    """What the polls showed from this time on."""
+
     at: float
     leader: str | None
     why_no_leader: DowntimeKind | None
@@ -95,8 +99,8 @@ class DowntimeDivider:
                 return
             if latest.leader is not None:
                 change = change._replace(at=max(latest.at, _lost_at(latest.leader, view)))
-            if latest.leader is not None and change.leader is not None:  # a whole election between two views
-                self._changes.append(_Change(change.at, None, DowntimeKind.NO_LEADER))
+                if change.leader is not None:  # a whole election between two views
+                    self._changes.append(_Change(change.at, None, DowntimeKind.NO_LEADER))
         self._changes.append(change)
 
     def record_fault(self, fault: Fault) -> None:
@@ -106,7 +110,8 @@ class DowntimeDivider:
         slot = floor(sent_at / _SLOT_S)
         if slot not in self._failures_by_slot:
             if len(self._failures_by_slot) >= _MAX_SLOTS:
-                del self._failures_by_slot[next(iter(self._failures_by_slot))]
+                oldest_slot = next(iter(self._failures_by_slot))
+                del self._failures_by_slot[oldest_slot]
             self._failures_by_slot[slot] = Counter()
         self._failures_by_slot[slot][failure] += 1
 
@@ -120,21 +125,33 @@ class DowntimeDivider:
         stretches = _with_elections_named(stretches)
         stretches = _without_late_polls(stretches)
         stretches = _joined(self._with_elections_widened(stretches))
-        parts = _merged(part for stretch in stretches for part in self._parts_of(stretch) if part.seconds > 0)
-        reason = window.reason
-        if len(parts) > 1 or (parts and reason is not None and _corrects(parts[0], reason)):
+
+        parts = []
+        for stretch in stretches:
+            parts += [part for part in self._parts_of(stretch) if part.seconds > 0]
+        parts = _merged(parts)
+        if len(parts) > 1:
             return fitted(parts, seconds)
-        return () if reason is None else (DowntimePart(reason.kind, seconds, reason.timeout_s),)
+
+        # With a single cause, the window's own reason is used, unless the part says more.
+        reason = window.reason
+        if reason is None:
+            return ()
+        if parts and _says_more(parts[0], reason):
+            return fitted(parts, seconds)
+        return (DowntimePart(reason.kind, seconds, reason.timeout_s),)
 
     def _stretches(self, start: float, end: float) -> list[_Stretch]:
         """Return what the polls showed. A change just after the end is a stretch without a length."""
         changes = [change for change in self._changes if change.at <= end + POLL_LAG_S]
-        stretches = [
-            _Stretch(min(max(change.at, start), end), min(following.at, end), change.leader, change.why_no_leader)
-            for change, following in pairwise([*changes, _Change(end, None, None)])
-            if following.at > start
-        ]
-        if stretches and stretches[0].start - start >= _MIN_PART_S:
+        changes.append(_Change(end, None, None))  # only ends the last stretch
+        stretches = []
+        for change, following in pairwise(changes):
+            if following.at > start:
+                since = min(max(change.at, start), end)
+                until = min(following.at, end)
+                stretches.append(_Stretch(since, until, change.leader, change.why_no_leader))
+        if stretches and stretches[0].start - start >= _MIN_PART_S:  # nothing is known of the time before the polls
             stretches.insert(0, _Stretch(start, stretches[0].start, why_no_leader=None))
         return stretches
 
@@ -143,9 +160,9 @@ class DowntimeDivider:
         for before, stretch, after in _with_neighbours(stretches):
             if stretch.leader is None:
                 yield stretch
-            elif before is not None and stretch.seconds < NEW_LEADER_GRACE_S:
+            elif before is not None and stretch.seconds < NEW_LEADER_GRACE_S:  # a new leader, briefly
                 yield before._replace(start=stretch.start, end=stretch.end)
-            elif after is not None:
+            elif after is not None:  # a leader that was lost
                 lost_at = self._stopped_working_at(stretch)
                 if lost_at > stretch.start:
                     yield stretch._replace(end=lost_at)
@@ -154,8 +171,9 @@ class DowntimeDivider:
                 yield stretch
 
     def _stopped_working_at(self, led: _Stretch) -> float:
-        """Return when the loss of a leader began, which polls showed at the stretch's end."""
-        if (removed_at := self._removed_at(led)) is not None:
+        """Return when the leader of the stretch ``led`` stopped working. Polls showed its loss only at the end."""
+        removed_at = self._removed_at(led)
+        if removed_at is not None:
             return led.start if removed_at - led.start < _MIN_PART_S else min(removed_at, led.end)
         if led.seconds < _FALTERING_S:
             return led.start
@@ -169,7 +187,8 @@ class DowntimeDivider:
         """Return when a fault cut the leader off or ended it; None if none did, or if the leader outlasted it."""
         removed_at = None
         for fault in self._faults:
-            if fault.node != led.leader or not led.start - _MIN_PART_S <= fault.at <= led.end + POLL_LAG_S:
+            is_in_stretch = led.start - _MIN_PART_S <= fault.at <= led.end + POLL_LAG_S
+            if fault.node != led.leader or not is_in_stretch:
                 continue
             if fault.kind.removes_node:
                 removed_at = removed_at or fault.at
@@ -180,17 +199,21 @@ class DowntimeDivider:
     def _parts_of(self, stretch: _Stretch) -> list[DowntimePart]:
         if stretch.leader is None:
             return [DowntimePart(stretch.why_no_leader, stretch.seconds)]
-        slots = range(ceil(stretch.start / _SLOT_S), floor(stretch.end / _SLOT_S))[-_MAX_SLOTS:]
-        failures = {slot: counts.copy() for slot in slots if (counts := self._failures_by_slot.get(slot))}
-        if not failures:
+        whole_slots = range(ceil(stretch.start / _SLOT_S), floor(stretch.end / _SLOT_S))
+        failures_by_slot = {}
+        for slot in whole_slots[-_MAX_SLOTS:]:
+            if counts := self._failures_by_slot.get(slot):
+                failures_by_slot[slot] = counts.copy()  # another thread may add to it
+        if not failures_by_slot:
             return [DowntimePart(DowntimeKind.SLOW, stretch.seconds)]
-        return _without_brief_changes(_parts_by_failures(stretch, failures))
+        return _without_brief_changes(_parts_by_failures(stretch, failures_by_slot))
 
 
 def _parts_by_failures(stretch: _Stretch, failures_by_slot: Mapping[int, Counter[Failure]]) -> list[DowntimePart]:
     """Divide a leader's stretch by each slot's most common failure, which holds until the next slot with failures."""
     # Failures on nodes that could not have served count only if there are no others.
-    on_able_nodes = any(failure.could_have_served for counts in failures_by_slot.values() for failure in counts)
+    all_failures = chain.from_iterable(failures_by_slot.values())
+    on_able_nodes = any(failure.could_have_served for failure in all_failures)
     kind_by_start: dict[float, DowntimeKind | None] = {}
     timeout_s = None
     for slot, counts in failures_by_slot.items():
@@ -198,11 +221,14 @@ def _parts_by_failures(stretch: _Stretch, failures_by_slot: Mapping[int, Counter
             if failure.could_have_served is on_able_nodes:
                 kind_by_start.setdefault(slot * _SLOT_S, failure.kind)
                 timeout_s = timeout_s or failure.timeout_s
-    edges = [stretch.start, *list(kind_by_start)[1:], stretch.end]
-    return _merged(
-        DowntimePart(kind, until - since, timeout_s if kind is DowntimeKind.SLOW else None)
-        for kind, (since, until) in zip(kind_by_start.values(), pairwise(edges), strict=True)
-    )
+
+    edges = list(kind_by_start)
+    edges[0] = stretch.start  # the first kind also holds for the time before its slot
+    edges.append(stretch.end)
+    parts = []
+    for kind, (since, until) in zip(kind_by_start.values(), pairwise(edges), strict=True):
+        parts.append(DowntimePart(kind, until - since, timeout_s if kind is DowntimeKind.SLOW else None))
+    return _merged(parts)
 
 
 def _without_brief_changes(parts: Sequence[DowntimePart]) -> list[DowntimePart]:
@@ -213,7 +239,7 @@ def _without_brief_changes(parts: Sequence[DowntimePart]) -> list[DowntimePart]:
     ]
 
 
-def _corrects(only_part: DowntimePart, reason: DowntimeReason) -> bool:
+def _says_more(only_part: DowntimePart, reason: DowntimeReason) -> bool:
     """Return whether a downtime's single part says more than its reason, which describes how it ended."""
     return reason.after_election or (only_part.had_leader and only_part.seconds >= _FALTERING_S)
 
@@ -225,27 +251,35 @@ def _lost_at(leader: str, view: ClusterView) -> float:
 
 
 def _with_neighbours(stretches: Sequence[_Stretch]) -> Iterator[tuple[_Stretch | None, _Stretch, _Stretch | None]]:
+    """Yield (previous, stretch, next) for each stretch, with None at the ends."""
     return zip([None, *stretches], stretches, [*stretches[1:], None], strict=False)
 
 
 def _with_elections_named(stretches: Sequence[_Stretch]) -> list[_Stretch]:
-    """Give each time without a leader one cause, apart from a longer one in which nothing was seen. A leader that does
-    not respond and is then replaced was no leader all along."""
+    """Give consecutive stretches without a leader one cause. A long one in which nothing was seen keeps its own."""
     groups = [list(group) for _, group in groupby(stretches, key=lambda stretch: stretch.leader)]
     named: list[_Stretch] = []
     for position, group in enumerate(groups):
         if group[0].leader is not None:
             named += group
             continue
-        adjacent_leaders = {other[0].leader for other in groups[max(position - 1, 0) : position + 2]} - {None}
-        cause = max(group, key=lambda stretch: stretch.seconds).why_no_leader
-        if len(adjacent_leaders) > 1 or any(stretch.why_no_leader is DowntimeKind.NO_LEADER for stretch in group):
-            cause = DowntimeKind.NO_LEADER
-        unseen = [stretch for stretch in group if _is_unseen(stretch)]
-        if unseen and sum(stretch.seconds for stretch in group if stretch not in unseen) < _MIN_PART_S:
-            cause = unseen[0].why_no_leader
-        named += (stretch if stretch in unseen else stretch._replace(why_no_leader=cause) for stretch in group)
+        with_neighbours = groups[max(position - 1, 0) : position + 2]
+        adjacent_leaders = {other[0].leader for other in with_neighbours} - {None}
+        cause = _common_cause(group, has_leader_changed=len(adjacent_leaders) > 1)
+        for stretch in group:
+            named.append(stretch if _is_unseen(stretch) else stretch._replace(why_no_leader=cause))
     return _joined(named)
+
+
+def _common_cause(leaderless: Sequence[_Stretch], *, has_leader_changed: bool) -> DowntimeKind | None:
+    unseen = [stretch for stretch in leaderless if _is_unseen(stretch)]
+    seen_s = sum(stretch.seconds for stretch in leaderless if not _is_unseen(stretch))
+    if unseen and seen_s < _MIN_PART_S:
+        return unseen[0].why_no_leader
+    # A leader that does not respond and is then replaced was no leader all along.
+    if has_leader_changed or any(stretch.why_no_leader is DowntimeKind.NO_LEADER for stretch in leaderless):
+        return DowntimeKind.NO_LEADER
+    return max(leaderless, key=lambda stretch: stretch.seconds).why_no_leader
 
 
 def _is_unseen(stretch: _Stretch) -> bool:
@@ -266,14 +300,18 @@ def _without_late_polls(stretches: Sequence[_Stretch]) -> list[_Stretch]:
 
 
 def _joined(stretches: Iterable[_Stretch]) -> list[_Stretch]:
-    groups = (
-        list(group) for _, group in groupby(stretches, key=lambda stretch: (stretch.leader, stretch.why_no_leader))
-    )
-    return [group[0]._replace(end=group[-1].end) for group in groups]
+    """Make one stretch of consecutive ones that show the same."""
+    joined = []
+    for _, group in groupby(stretches, key=lambda stretch: (stretch.leader, stretch.why_no_leader)):
+        alike = list(group)
+        joined.append(alike[0]._replace(end=alike[-1].end))
+    return joined
 
 
 def _merged(parts: Iterable[DowntimePart]) -> list[DowntimePart]:
-    return [
-        DowntimePart(kind, sum(part.seconds for part in group), timeout_s)
-        for (kind, timeout_s), group in groupby(parts, key=lambda part: (part.kind, part.timeout_s))
-    ]
+    """Make one part of consecutive ones that have the same cause."""
+    merged = []
+    for (kind, timeout_s), alike in groupby(parts, key=lambda part: (part.kind, part.timeout_s)):
+        seconds = sum(part.seconds for part in alike)
+        merged.append(DowntimePart(kind, seconds, timeout_s))
+    return merged

@@ -1,4 +1,9 @@
-"""Saved runs as table rows: cell texts, columns, sort order and filter."""
+"""Saved runs as the rows of the run history's table: cell texts, columns, sort order and filter.
+
+A `RunRow` stands for a run's folder, as described by its `Manifest`. Two kinds of rows stand for several runs, and
+can be expanded to show those: a series (runs in which one setting changes step by step), and a suite (the scenarios
+that were run together).
+"""
 
 from __future__ import annotations
 
@@ -79,31 +84,42 @@ class RunRow:
     @property
     def verdict(self) -> str:
         """The run's outcome in a few words."""
-        words: dict[RunMarker, str] = {
+        text_by_marker: dict[RunMarker, str] = {
             RunMarker.DAMAGED: "damaged",
             RunMarker.NEWER_VERSION: "newer version",
             RunMarker.OVER_LIMIT: State.OVER_LIMIT,
             RunMarker.INCOMPLETE: "in progress" if self.in_progress else "aborted",
         }
-        if self.manifest is None or self.marker in words:
-            return words[self.marker]
+        if self.manifest is None or self.marker in text_by_marker:
+            return text_by_marker[self.marker]
         if self.marker is RunMarker.PASSED and not self.manifest.kind.starts_own_clusters:
             return "passed"
-        # the glyph says the state where the reason needs the room
+        # Only the reason is shown: the glyph already says the state.
         metrics = self.manifest.listed_metrics
         return clean(metrics.label(metrics.verdict), 80)
 
 
 def verdict_marker(manifest: Manifest) -> RunMarker:
+    """Return the glyph of a complete run."""
     metrics = manifest.listed_metrics
-    if metrics.state:
-        marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.WARNING
-        markers = {"passed": RunMarker.PASSED, "failed": RunMarker.FAILED, "marked": marked}
-        markers[State.OVER_LIMIT] = RunMarker.OVER_LIMIT
-        return markers.get(
-            metrics.state, RunMarker.STOPPED if metrics.verdict == Reason.STOPPED_IN_WARMUP else RunMarker.WARNING
-        )
-    if metrics.lost or metrics.verdict in _FAILED_VERDICTS or (metrics.requests and metrics.failed == metrics.requests):
+    if not metrics.state:
+        return _marker_without_saved_state(manifest)
+    if metrics.state == "passed":
+        return RunMarker.PASSED
+    if metrics.state == "failed":
+        return RunMarker.FAILED
+    if metrics.state == State.OVER_LIMIT:
+        return RunMarker.OVER_LIMIT
+    if metrics.state == "marked":  # passed with warnings
+        return RunMarker.STOPPED if manifest.stopped_early else RunMarker.WARNING
+    return RunMarker.STOPPED if metrics.verdict == Reason.STOPPED_IN_WARMUP else RunMarker.WARNING
+
+
+def _marker_without_saved_state(manifest: Manifest) -> RunMarker:
+    """Infer the glyph from the run's counts and the text of its verdict."""
+    metrics = manifest.listed_metrics
+    all_requests_failed = bool(metrics.requests) and metrics.failed == metrics.requests
+    if metrics.lost or metrics.verdict in _FAILED_VERDICTS or all_requests_failed:
         return RunMarker.FAILED
     if metrics.verdict in _WARNING_VERDICTS:
         return RunMarker.WARNING
@@ -148,35 +164,44 @@ def _cluster_cell(row: RunRow, width: int) -> str:
 
 
 def _run_name(row: RunRow, width: int) -> str:
-    if row.manifest is None:
+    run = row.manifest
+    if run is None:
         return fit(clean(row.id, 80), width)
-    name = clean(row.manifest.shown_name, 60)
-    if row.step_count:
+    name = clean(run.shown_name, 60)
+
+    if row.step_count:  # a series or a suite
         arrow = "▾" if row.is_expanded else "▸"
-        commit = clean(row.manifest.git_commit[:7]) if row.suite is not None else ""
-        return fit(f"{arrow} {name} {commit or f'({row.step_count})'}", width)
-    if row.series is not None and row.manifest.suite:
-        return fit(f"· {name}", width)
-    if row.series is not None and (value := step_setting_text(row.manifest, row.series)):
-        name = f"{value} {name}" if row.series.kind is RunKind.SWEEP else value
-    return fit(("· " if row.manifest.parent else "") + name, width)
+        commit = clean(run.git_commit[:7]) if row.suite is not None else ""
+        detail = commit or f"({row.step_count})"
+        return fit(f"{arrow} {name} {detail}", width)
+
+    if row.series is not None:  # below an expanded row
+        if run.suite:
+            return fit(f"· {name}", width)
+        if setting := step_setting_text(run, row.series):
+            name = f"{setting} {name}" if row.series.kind is RunKind.SWEEP else setting
+    if run.parent:
+        name = f"· {name}"
+    return fit(name, width)
 
 
 def _verdict_cell(row: RunRow, width: int) -> str:
-    return fit("over limit" if row.marker is RunMarker.OVER_LIMIT and width < len(row.verdict) else row.verdict, width)
+    if row.marker is RunMarker.OVER_LIMIT and width < len(row.verdict):
+        return fit("over limit", width)
+    return fit(row.verdict, width)
 
 
 def _metric_column(title: str, width: int, drop_priority: int) -> RunColumn:
     field, _ = METRIC_COLUMNS[title]
 
-    def order(row: RunRow) -> float:
-        known = getattr(row.manifest.metrics, field) if row.manifest is not None else None
-        return _NO_VALUE if known is None else float(known)
+    def sort_key(row: RunRow) -> float:
+        value = getattr(row.manifest.metrics, field) if row.manifest is not None else None
+        return _NO_VALUE if value is None else float(value)
 
-    def text(row: RunRow, _: int) -> str:
+    def cell_text(row: RunRow, _: int) -> str:
         return metric_text(row.manifest, title) if row.manifest is not None else ""
 
-    return RunColumn(title, width, drop_priority, text, order)
+    return RunColumn(title, width, drop_priority, cell_text, sort_key)
 
 
 def _p50_cell(row: RunRow, width: int) -> str:
@@ -189,6 +214,7 @@ def _p50_cell(row: RunRow, width: int) -> str:
 _text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)
 MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
+    # title, width, drop priority, and how to get a row's text and sort key
     RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left_aligned=True),
     _text_column("label", 10, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
     _text_column("scenario", 15, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
@@ -221,24 +247,35 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
         return width - MARKER_COLUMN_WIDTH - sum(cells + 1 for cells in widths.values())
 
     while len(widths) > 1 and spare() < 0:
-        del widths[max(widths, key=lambda title: (COLUMNS_BY_TITLE[title].drop_priority, title != "scenario"))]
+        del widths[max(widths, key=_drop_rank)]
+
+    # Give what is left back to the narrowed columns, and then to the label.
     if P50_COLUMN in widths and full[P50_COLUMN] <= widths[P50_COLUMN] + spare():
         widths[P50_COLUMN] = full[P50_COLUMN]
     if "verdict" in widths:
         widths["verdict"] = min(full["verdict"], widths["verdict"] + spare())
-    # part of a time would be useless
-    room = widths["when"] + spare()
-    widths["when"] = max([widths["when"], *(cells for cells in _TIME_FORMATS_BY_WIDTH if cells <= room)])
+    room_for_time = widths["when"] + spare()
+    for format_width in _TIME_FORMATS_BY_WIDTH:  # part of a time would be useless
+        if widths["when"] < format_width <= room_for_time:
+            widths["when"] = format_width
     if "label" in widths:
         widths["label"] += min(spare(), 40)
     return [(column, widths[column.title]) for column in COLUMNS if column.title in widths]
 
 
+def _drop_rank(title: str) -> tuple[int, bool]:
+    """Among columns of one priority, the scenario is dropped last."""
+    return COLUMNS_BY_TITLE[title].drop_priority, title != "scenario"
+
+
 def _full_widths(rows: Sequence[RunRow]) -> dict[str, int]:
+    """Return the width in which each column shows all of its cells, by title."""
     widths = {column.title: column.width for column in COLUMNS}
-    for title in _TEXT_COLUMNS if rows else ():
-        cell_text = COLUMNS_BY_TITLE[title].cell_text
-        widths[title] = max(len(title) + 1, *(cell_len(cell_text(row, _MAX_TEXT_WIDTH)) for row in rows))
+    if rows:
+        for title in _TEXT_COLUMNS:
+            cell_text = COLUMNS_BY_TITLE[title].cell_text
+            widest_cell = max(cell_len(cell_text(row, _MAX_TEXT_WIDTH)) for row in rows)
+            widths[title] = max(len(title) + 1, widest_cell)
     widths[P50_COLUMN] = _p50_width([row.suite for row in rows if row.suite is not None], short=False)
     return widths
 
@@ -262,38 +299,61 @@ class SortOrder:
         return SortOrder(title, not COLUMNS_BY_TITLE[title].sorts_ascending_first)
 
     def sorted(self, rows: Sequence[RunRow]) -> list[RunRow]:
-        order = COLUMNS_BY_TITLE[self.column_title].sort_key
-        newest = sorted(rows, key=lambda row: row.started, reverse=True)
-        known = [row for row in newest if order(row) not in (_NO_VALUE, "")]
-        return sorted(known, key=order, reverse=self.descending) + [
-            row for row in newest if order(row) in (_NO_VALUE, "")
-        ]
+        """Sort the rows, with the newest first among equals. Those without a value come last in both directions."""
+        sort_key = COLUMNS_BY_TITLE[self.column_title].sort_key
+        with_value = []
+        without_value = []
+        for row in sorted(rows, key=lambda row: row.started, reverse=True):
+            if sort_key(row) in (_NO_VALUE, ""):
+                without_value.append(row)
+            else:
+                with_value.append(row)
+        with_value.sort(key=sort_key, reverse=self.descending)
+        return with_value + without_value
 
     @property
     def description(self) -> str:
         if self.column_title == "when":
             return "newest first" if self.descending else "oldest first"
-        text = COLUMNS_BY_TITLE[self.column_title].sorts_ascending_first
-        ways = ("z to a", "a to z") if text else ("descending", "ascending")
-        return f"by {self.column_title}, {ways[0] if self.descending else ways[1]}"
+        is_text = COLUMNS_BY_TITLE[self.column_title].sorts_ascending_first
+        if is_text:
+            direction = "z to a" if self.descending else "a to z"
+        else:
+            direction = "descending" if self.descending else "ascending"
+        return f"by {self.column_title}, {direction}"
 
 
 def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
-    words = text.casefold().split()
-    return [row for row in rows if all(word in _searchable_text(row) for word in words)] if words else list(rows)
+    """Return the rows that have every word of the text."""
+    matching = list(rows)
+    for word in text.casefold().split():
+        matching = [row for row in matching if word in _searchable_text(row)]
+    return matching
 
 
 def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> list[RunRow]:
     """Collapse each series or suite into one row, which is followed by its runs' rows if it is in ``expanded_ids``."""
-    by_id = {row.id: row for row in rows}
-    folded = collapsed_steps(row.manifest for row in rows if row.manifest)
-    folded |= {row.id: [run for run in row.suite.runs if run.id in by_id] for row in rows if row.suite}
-    hidden = {step.id for steps in folded.values() for step in steps}
+    rows_by_id = {row.id: row for row in rows}
+    steps_by_id = collapsed_steps(row.manifest for row in rows if row.manifest)
+    for row in rows:
+        if row.suite:
+            steps_by_id[row.id] = [run for run in row.suite.runs if run.id in rows_by_id]
+    ids_of_steps: set[str] = set()
+    for steps in steps_by_id.values():
+        ids_of_steps.update(step.id for step in steps)
+
     shown = []
-    for row in (row for row in rows if row.id not in hidden):
-        steps = folded.get(row.id, [])
-        shown.append(replace(row, step_count=len(steps), is_expanded=row.id in expanded_ids) if steps else row)
-        shown += [replace(by_id[step.id], series=row.manifest) for step in steps if row.id in expanded_ids]
+    for row in rows:
+        if row.id in ids_of_steps:
+            continue
+        steps = steps_by_id.get(row.id, [])
+        if not steps:
+            shown.append(row)
+            continue
+        is_expanded = row.id in expanded_ids
+        shown.append(replace(row, step_count=len(steps), is_expanded=is_expanded))
+        if is_expanded:
+            shown += [replace(rows_by_id[step.id], series=row.manifest) for step in steps]
     return shown
 
 
@@ -311,12 +371,12 @@ def details_line(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.read_error or f"{row.id} can't be read", 400)
-    parts = step_count_text(run, row.step_count) if row.step_count else ""
+    contents = step_count_text(run, row.step_count) if row.step_count else ""
     if row.suite is not None:
-        parts = numbers.counted(len(row.suite.last_repeats), "scenario")
+        contents = numbers.counted(len(row.suite.last_repeats), "scenario")
         if row.suite.latencies:
-            parts = f"p50 ms: {suite_p50_text(row.suite)} · {parts}"
-    pieces = [parts, run.label, run.cluster.name]
+            contents = f"p50 ms: {suite_p50_text(row.suite)} · {contents}"
+    pieces = [contents, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:
         pieces.append(numbers.counted(metrics.elections, "election", grouped=False))

@@ -1,10 +1,15 @@
-"""The base of dialogs that show a run's result, with the same tables and graphs as its report."""
+"""The base of dialogs that show a run's result, with the same tables and graphs as its report.
+
+The content comes from a `ResultPage`. A dialog has named "places", one below the other. A subclass fills each with
+`Block`s, which are laid out only when the place's width is known. Twice a second, and after a resize, the dialog is
+filled again if its data or its width has changed.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from itertools import chain, repeat
+from itertools import zip_longest
 from typing import ClassVar, cast, get_args
 
 from textual.app import ComposeResult
@@ -25,8 +30,11 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
-SIDE_BY_SIDE_WIDTH, LOW_HEIGHT = 104, 32
-"""From this terminal width on, the dialog has two columns; below this terminal height, graphs get fewer rows."""
+SIDE_BY_SIDE_WIDTH = 104
+"""From this terminal width on, the dialog has two columns."""
+LOW_HEIGHT = 32
+"""Below this terminal height, graphs get fewer rows."""
+_WIDTH_BEFORE_LAYOUT = 60
 
 Block = Table | Section | Callable[[int, ThemeStyles], list[Content]]
 """A table, or a function that renders lines for a width."""
@@ -71,9 +79,10 @@ class ResultDialog(Dialog[None]):
         self.call_after_refresh(self._update_if_changed)
 
     def _update_if_changed(self) -> None:
-        stamp = (self.content_version(), self.size.width, [place.size.width for place in self.query(Static)])
-        if stamp != self._last_drawn_inputs and self.is_attached:
-            self._last_drawn_inputs = stamp
+        place_widths = [place.size.width for place in self.query(Static)]
+        inputs = (self.content_version(), self.size.width, place_widths)
+        if inputs != self._last_drawn_inputs and self.is_attached:
+            self._last_drawn_inputs = inputs
             self.update_content()
 
     def write(self, id: str, *blocks: Block) -> None:
@@ -81,13 +90,21 @@ class ResultDialog(Dialog[None]):
         place = self.query_one(f"#{id}", Static)
         theme = self.theme_styles
         box = place.parent if isinstance(place.parent, Box) else None
-        width = (place.content_size.width if box is None else box.scrollable_content_region.width) or 60
-        parts = [block(width, theme) if callable(block) else table_lines(block, width, theme) for block in blocks]
+        width = place.content_size.width if box is None else box.scrollable_content_region.width
+        width = width or _WIDTH_BEFORE_LAYOUT
+
+        lines: list[Content] = []
+        for block in blocks:
+            block_lines = block(width, theme) if callable(block) else table_lines(block, width, theme)
+            if lines and block_lines:
+                lines.append(Content())
+            lines += block_lines
+
         if box is not None:
             # a command or a row that is too wide is not wrapped: the box scrolls sideways
-            widest = max((line.cell_length for lines in parts for line in lines), default=0)
+            widest = max((line.cell_length for line in lines), default=0)
             place.styles.min_width = widest if widest > width else None
-        place.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
+        place.update(Content("\n").join(lines))
 
     def action_unfold_or_close(self) -> None:
         if self._has_folded_text and not self._is_unfolded:
@@ -111,12 +128,13 @@ class ResultDialog(Dialog[None]):
         return page
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
-        """Show the graphs in the ``graphs`` container, skipping None."""
-        place, shown = self.query_one("#graphs"), list(filter(None, graphs))
+        """Show the graphs in the ``graphs`` container, skipping None. Its widgets are reused; spare ones get none."""
+        place = self.query_one("#graphs")
+        shown = list(filter(None, graphs))
         widgets = list(place.query(ResultGraph))
-        more = [ResultGraph(self._renderer, id=f"graph-{index + 1}") for index in range(len(widgets), len(shown))]
-        place.mount(*more)
-        for widget, graph in zip([*widgets, *more], chain(shown, repeat(None)), strict=False):
+        added = [ResultGraph(self._renderer, id=f"graph-{index + 1}") for index in range(len(widgets), len(shown))]
+        place.mount(*added)
+        for widget, graph in zip_longest(widgets + added, shown):
             widget.show_graph(graph)
 
 
@@ -183,10 +201,16 @@ def closing_blocks(page: ResultPage) -> list[Block]:
 
 
 def table_lines(table: Table | Section, width: int, theme: ThemeStyles) -> list[Content]:
-    return styled_contents(text.section_lines(table if isinstance(table, Section) else Section(table), width), theme)
+    section = table if isinstance(table, Section) else Section(table)
+    return styled_contents(text.section_lines(section, width), theme)
 
 
 def styled_contents(lines: Iterable[StyledLine], theme: ThemeStyles) -> list[Content]:
+    """Convert lines to Textual's `Content`, with the theme's style for each of their style names."""
     styles = {"faint": theme.disabled, "dim": theme.dim, "strong": theme.strong, "title": f"bold {theme.accent}"}
     styles |= {tone: theme.tone(tone) for tone in get_args(Tone)}
-    return [Content.assemble(*((part, styles[style]) for part, style in line)) for line in lines]
+    contents = []
+    for line in lines:
+        pieces = [(piece, styles[style_name]) for piece, style_name in line]
+        contents.append(Content.assemble(*pieces))
+    return contents

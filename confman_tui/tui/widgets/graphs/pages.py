@@ -1,4 +1,8 @@
-"""The dashboard's graphs over time, grouped into the pages that the user cycles through."""
+"""The dashboard's graphs over time, grouped into the pages that the user cycles through.
+
+`GraphPages.plots` lists the graphs that have something to show, and `GraphPages.pages` cuts that list into pages of
+as many graphs as fit. With room for two, the pages are (throughput, latency), (throughput, heartbeats) and so on.
+"""
 
 from __future__ import annotations
 
@@ -12,11 +16,14 @@ from confman_tui.tui.state.rows import Row
 from confman_tui.tui.widgets.row_fields import row_fields
 
 GraphPage = tuple[TimePlot, ...]
-"""The graphs that are shown together. An empty page stands for the scenario table, or for their menu."""
+"""The graphs that are shown together."""
+_NO_GRAPHS: GraphPage = ()
+"""The page that stands for the table of scenarios, or for their menu."""
 
 
 class GraphPages:
     def __init__(self, *, read_only: bool) -> None:
+        """``read_only`` means monitoring without any load: there are then only graphs of the nodes."""
         self._read_only = read_only
         self._ping = HealthPlot()
         self.throughput = ThroughputPlot()
@@ -29,6 +36,7 @@ class GraphPages:
         """The graphs of commits and metrics that have had a value."""
         self._has_node_metrics = False
         self._active_stream_plots: tuple[TimePlot, ...] = ()
+        """The graphs of watches and leases, if a run has those."""
         self.graphs_per_page = 1
         self.has_table_page = False
         self.has_menu_page = False
@@ -45,10 +53,19 @@ class GraphPages:
 
     def find_data(self, frame: Frame, live: Frame) -> None:
         """Find out which graphs have something to show."""
+        self._find_reported_metrics(frame, live)
+        streams = tuple(self._stream_plots[graph] for graph in frame.history.stream_graphs)
+        if streams != self._active_stream_plots:
+            self._active_stream_plots = streams
+            self.chosen = None  # show their graph without a key press
+        self._has_node_metrics = live.history.metrics.has_metrics
+
+    def _find_reported_metrics(self, frame: Frame, live: Frame) -> None:
         usage = live.history.inside_nodes.latest_usage
         latest = [NodeReadings(usage=used) for used in usage]
         latest += [NodeReadings(activity=activity) for activity in live.history.metrics.totals.values()]
-        if self._read_only and (health := frame.state.health) is not None:
+        health = frame.state.health
+        if self._read_only and health is not None:
             latest += [NodeReadings(member=member) for member in health.members]
             if health.commits_per_s is not None or any(member.lag_entries is not None for member in health.members):
                 self._reported.add(self._commits)
@@ -57,47 +74,63 @@ class GraphPages:
                 self._reported.discard(plot)
             elif plot.has_value(latest) or plot.metric.name == "memory_bytes":  # also while all nodes are down
                 self._reported.add(plot)
-        streams = tuple(self._stream_plots[graph] for graph in frame.history.stream_graphs)
-        if streams != self._active_stream_plots:
-            self._active_stream_plots = streams
-            self.chosen = None  # show their graph without a key press
-        self._has_node_metrics = live.history.metrics.has_metrics
 
     @property
     def plots(self) -> tuple[TimePlot, ...]:
         """All graphs that have something to show, the most important first."""
         reported = [plot for plot in self._metric_plots if plot in self._reported]
         of_health = [plot for plot in reported if plot.metric.source is MetricSource.HEALTH]
-        others: list[TimePlot] = [self.heartbeats] if self._has_node_metrics else []
-        others += [plot for plot in reported if plot not in of_health]
+
+        plots: list[TimePlot] = []
         if self._read_only:
-            first: list[TimePlot] = [self._commits] if self._commits in self._reported else []
-            first += [plot for plot in of_health if plot.graph.precedes_ping]
-            return (*first, self._ping, *(plot for plot in of_health if plot not in first), *others)
-        if self.has_menu_page:
-            return (self._ping, *others)
-        return (self.throughput, *self._active_stream_plots, self.latency, *others)
+            if self._commits in self._reported:
+                plots.append(self._commits)
+            plots += [plot for plot in of_health if plot.graph.precedes_ping]
+            plots.append(self._ping)
+            plots += [plot for plot in of_health if not plot.graph.precedes_ping]
+        elif self.has_menu_page:
+            plots.append(self._ping)
+        else:
+            plots.append(self.throughput)
+            plots += self._active_stream_plots
+            plots.append(self.latency)
+
+        if self._has_node_metrics:
+            plots.append(self.heartbeats)
+        plots += [plot for plot in reported if plot not in of_health]
+        return tuple(plots)
 
     @property
     def pages(self) -> tuple[GraphPage, ...]:
         """All pages; the throughput is on each if there is room for two graphs."""
         plots = self.plots
-        count = min(self.graphs_per_page, len(plots) - len(self._active_stream_plots))  # a run adds pages, but no pane
-        pinned = plots[:1] if count > 1 and self.throughput in plots else ()
-        size = count - len(pinned)
-        pages = [(*pinned, *plots[first : first + size]) for first in range(len(pinned), len(plots), size)]
+        # The graphs of a run's watches and leases add pages, but don't change how many graphs a page has.
+        page_size = min(self.graphs_per_page, len(plots) - len(self._active_stream_plots))
+        on_every_page: GraphPage = ()
+        if page_size > 1 and self.throughput in plots:
+            on_every_page = plots[:1]
+        others = plots[len(on_every_page) :]
+        others_per_page = page_size - len(on_every_page)
+
+        pages = []
+        for first in range(0, len(others), others_per_page):
+            pages.append(on_every_page + others[first : first + others_per_page])
         if self.has_menu_page:
-            return ((), *pages)
-        return (*pages, ()) if self.has_table_page else tuple(pages)
+            pages.insert(0, _NO_GRAPHS)
+        elif self.has_table_page:
+            pages.append(_NO_GRAPHS)
+        return tuple(pages)
 
     @property
     def current(self) -> GraphPage:
         """The page that contains the last graph of the user's chosen page, else the first."""
         pages = self.pages
-        wanted = self.chosen
-        if wanted is None:
+        if self.chosen is None:
             return pages[0]
-        return next((page for page in pages if (wanted[-1] in page if wanted else not page)), pages[0])
+        if self.chosen == _NO_GRAPHS:
+            return _NO_GRAPHS if _NO_GRAPHS in pages else pages[0]
+        last_graph = self.chosen[-1]
+        return next((page for page in pages if last_graph in page), pages[0])
 
     def turn(self) -> None:
         pages = self.pages
