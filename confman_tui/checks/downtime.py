@@ -57,13 +57,14 @@ def reasons_text(
     if not parts:
         texts = list(dict.fromkeys(reason.text for reason in known))
         if 0 < len(known) < len(reasons):
-            texts.append(f"{len(reasons) - len(known):,} unexplained")
+            texts[-1] += f" ({len(known):,} of the {len(reasons):,})"
     elif len(causes) == 1:
         texts = [causes[0].text]
     elif len(reasons) == 1:
         texts = [parts_text(parts)]
     else:
         texts = [totals_text(parts)]
+    texts = [text for text in texts if text]
     if cause:
         return "; ".join([*texts, f"the longest: {cause}" if len(reasons) > 1 else cause])
     main = main_reason(parts, next((reason for reason in known if reason.advice), None))

@@ -38,9 +38,9 @@ class NodeRecovery:
     writes_failed: int = 0
     """Writes sent during the recovery that failed or timed out."""
     election_s: float | None = None
-    """Seconds until the recovery caused the loss of the leader; None if it did not."""
+    """Seconds until the leader was lost, if that was during the recovery. Only the diagnosis can tell why."""
     new_leader: str | None = None
-    """The winner of the election that the recovery caused, if known."""
+    """The winner of that election, if known."""
     over: bool = False
     """Whether the measurement is complete, including the impact on throughput and leadership."""
     unobserved_s: float = 0.0

@@ -158,11 +158,14 @@ def revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
 
 
 def node_recovery_line(recovery: NodeRecovery, names: NodeNames) -> EventLine | None:
-    """Return a line with the steps of a node's recovery or, once it is complete, with any impact on clients."""
+    """Return a line with the steps of a node's recovery or, once it is complete, with what clients saw meanwhile.
+    If the leader was lost meanwhile, the election's line explains that, from its diagnosis."""
     node = names(recovery.node)
     at = recovery.at + (recovery.total_s or 0.0)
     if recovery.over:
-        cost = recovery_impact_text(recovery)
-        return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
+        impact = recovery_impact_text(recovery)
+        if not impact or recovery.election_s is not None:
+            return None
+        return EventLine(at, "↘", f"while {node} recovered: {impact}", Topic.CLUSTER, Level.WARNING)
     level = Level.INFO if recovery.follows_s is not None else Level.WARNING
     return EventLine(at, "←", f"recovery of {node}: {recovery_steps_text(recovery)}", Topic.CLUSTER, level)

@@ -11,7 +11,7 @@ from confman_tui.cluster.downtime.part_lists import main_reason, parts_text
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.core.silence import LATE_ACK_S
-from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
+from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis
 from confman_tui.settings.faults.kinds import FaultKind
 
 OWN_STALL_CAUSE = "not caused by the cluster: this program was stalled"
@@ -137,6 +137,14 @@ class _OwnStall(DowntimePart):
         return "this program was stalled"
 
 
+class _UnknownCause(DowntimePart):
+    """An outage of which neither its parts nor a fault, an election or a diagnosis tell anything."""
+
+    @property
+    def text(self) -> str:
+        return DiagnosedCause.UNKNOWN.label
+
+
 def parts_of_all(outages: Sequence[Outage]) -> list[DowntimePart]:
     """Return parts that add up to these outages, also to those without a known cause. Return none if no cause is known,
     or if an outage has a reason but was not divided."""
@@ -146,8 +154,12 @@ def parts_of_all(outages: Sequence[Outage]) -> list[DowntimePart]:
             parts.append(_OwnStall(None, outage.seconds))
         elif outage.reason is not None and not outage.parts:
             return []
+        elif outage.parts:
+            parts += outage.parts
+        elif outage.fault is not None or outage.had_election or outage.own_diagnosis is not None:
+            parts.append(DowntimePart(None, outage.seconds))
         else:
-            parts += outage.parts or [DowntimePart(None, outage.seconds)]
+            parts.append(_UnknownCause(None, outage.seconds))
     return parts if any(outage.parts or outage.cause == OWN_STALL_CAUSE for outage in outages) else []
 
 

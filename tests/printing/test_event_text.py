@@ -157,13 +157,14 @@ def test_an_election_without_an_injected_fault_states_its_cause():
     assert unknown.level is Level.INFO
 
 
-def test_a_recovery_has_one_line_for_its_steps_and_one_for_its_cost():
+def test_a_recovery_has_a_line_for_its_steps_and_is_not_blamed_for_an_election():
     found = result_samples.node_return()
     steps = line(ReturnMeasured(replace(found, over=False)))
     assert steps.text == "recovery of :6100: responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
     assert steps.at == found.at + 0.11
-    cost = "write throughput at 62 % for 1.40 s, 3 writes failed, leader lost again after 0.31 s"
-    assert line(ReturnMeasured(found)).text == f"recovery of :6100: {cost}"
+    meanwhile = line(ReturnMeasured(replace(found, election_s=None)))
+    assert meanwhile.text == "while :6100 recovered: write throughput at 62 % for 1.40 s, 3 writes failed"
+    assert log_line_of(ReturnMeasured(found), PORTS, (), 160.0) is None
     free = replace(found, dip_s=0.0, writes_failed=0, election_s=None)
     assert log_line_of(ReturnMeasured(free), PORTS, (), 160.0) is None
     away = line(ReturnMeasured(replace(found, over=False, follows_s=None, caught_up_s=None)))

@@ -66,11 +66,13 @@ def totals_text(parts: Iterable[DowntimePart]) -> str:
 
 
 def _texts_with_lengths(parts: Iterable[DowntimePart]) -> list[str]:
-    """Round the parts' ends instead of their lengths, so that the printed lengths add up to the printed total."""
+    """Round the parts' ends instead of their lengths, so that the printed lengths add up to the printed total. A part
+    of which nothing is known is left out."""
     texts = []
     start = 0.0
     for part in parts:
         end = start + part.seconds
-        texts.append(f"{part.text} for {round(end, 2) - round(start, 2):,.2f} s")
+        if part.text:
+            texts.append(f"{part.text} for {round(end, 2) - round(start, 2):,.2f} s")
         start = end
     return texts

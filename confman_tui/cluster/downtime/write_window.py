@@ -92,7 +92,8 @@ class DowntimePart:
 
     @property
     def text(self) -> str:
-        return "unexplained" if self.reason is None else self.reason.text
+        """What was observed in it, if anything. Why that happened is for the diagnosis to say."""
+        return "" if self.reason is None else self.reason.text
 
 
 @dataclass(frozen=True, slots=True)

@@ -113,8 +113,8 @@ def _problem_text(finding: HealthFinding) -> str:
 
 def _recovery_titles(recovery: NodeRecovery, name: str) -> Titles:
     if recovery.over:
-        cost = "disturbed writes" if recovery.election_s is None else "cost the leader"
-        return f"recovery of {name} {cost}", f"recovery {cost}"
+        seen = "writes failed" if recovery.writes_failed else "fewer writes"
+        return f"{seen} while {name} recovered", seen
     if recovery.caught_up_s is not None:
         return (f"{name} caught up",)
     return (f"{name} {'does not follow' if recovery.follows_s is None else 'follows again'}",)

@@ -118,6 +118,7 @@ def test_only_the_longest_cause_gives_advice():
 
 
 NO_LEADER = Outage(0.0, 1.5, 0.0, reason=DowntimeReason(DowntimeKind.NO_LEADER))
+KILL = Fault(FaultKind.KILL, "http://127.0.0.1:6100", 0.0, "drill")
 DIVIDED = replace(NO_LEADER, parts=(DowntimePart(DowntimeKind.NO_LEADER, 1.5),))
 
 
@@ -126,8 +127,10 @@ DIVIDED = replace(NO_LEADER, parts=(DowntimePart(DowntimeKind.NO_LEADER, 1.5),))
     [
         ([DIVIDED, DIVIDED], "", "no leader"),
         ([DIVIDED, DIVIDED], "slow disk", "no leader; the longest: slow disk"),
-        ([DIVIDED, Outage(5.0, 0.5, 0.0)], "", "no leader for 1.50 s, unexplained for 0.50 s"),
-        ([NO_LEADER, Outage(5.0, 0.5, 0.0)], "", "no leader; 1 unexplained"),
+        ([DIVIDED, Outage(5.0, 0.5, 0.0)], "", "no leader for 1.50 s, cause unknown for 0.50 s"),
+        ([DIVIDED, Outage(5.0, 0.5, 0.0, fault=KILL)], "", "no leader for 1.50 s"),
+        ([replace(DIVIDED, parts=(*DIVIDED.parts, DowntimePart(None, 3.0)), fault=KILL)], "", "no leader for 1.50 s"),
+        ([NO_LEADER, Outage(5.0, 0.5, 0.0)], "", "no leader (1 of the 2)"),
         (
             [DIVIDED, replace(DIVIDED, seconds=0.5, cause=OWN_STALL_CAUSE)],
             "",
