@@ -44,10 +44,12 @@ class BriefLog:
     """The lines of a pipe, which has no progress bar: the news, the progress, and incidents that we did not cause."""
 
     def __init__(self) -> None:
+        self._has_run_started = False
         self._has_injected_in_run = False
 
     def follow(self, event: Event) -> None:
         if isinstance(event, events.ScenarioStarted):
+            self._has_run_started = True
             self._has_injected_in_run = False
         elif isinstance(event, events.FaultCaused) and event.fault.by != BY_OTHERS:
             self._has_injected_in_run = True
@@ -55,5 +57,7 @@ class BriefLog:
     def shows(self, event: Event, line: EventLine) -> bool:
         if line.topic is not Topic.CLUSTER:
             return isinstance(event, _PROGRESS) or is_news(event, line)
+        if not self._has_run_started:
+            return True  # who leads, or why the command still waits
         is_step = isinstance(event, events.FactObserved) and event.fact.kind in _STEPS_OF_AN_ELECTION
         return not (is_step or self._has_injected_in_run)
