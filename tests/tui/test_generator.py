@@ -5,11 +5,13 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.session.events import (
     CpuUseSampled,
     GeneratorLimitReached,
+    Level,
     Phase,
     PhaseChanged,
     SampleRecorded,
@@ -120,6 +122,44 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
         assert "▲ load generator at its limit" not in str(board.app.dashboard.table.border_subtitle), (
             "a new run has no mark"
         )
+
+
+BUSY = replace(BOUND, bottleneck=Bottleneck.OTHER_PROGRAMS)
+
+
+async def busy_run(board, name, **step):
+    now = board.clock.now
+    result = replace(screen_story.result(name, 10, now, now + 15), generator=USE, generator_bound=BUSY)
+    start = ScenarioStarted(name, now, 10, 15.0, 100, 1024, **step)
+    await board.emit(PhaseChanged(Phase.RUNNING, now), start, GeneratorLimitReached(name, now, BUSY))
+    await board.emit(ScenarioEnded(result))
+
+
+@pytest.mark.heavy
+async def test_a_busy_machine_is_one_warning_of_a_suite_and_each_run_keeps_its_verdict(tmp_path):
+    async with open_screen(tmp_path, (120, 40)) as board:
+        for name in ("write-10u", "mixed-10u", "cas-10u"):
+            await busy_run(board, name)
+        state = board.app.state
+        warnings = [line.titles[0] for line in state.log.lines if line.level is Level.WARNING]
+        assert warnings == ["write-10u: this machine is busy", "write-10u passed with warnings"]
+        assert sum("passed with warnings" in line.text for line in state.log.lines) == 3
+        assert len(re.findall(r"▲ \S+ +15\.0 s", board.text())) == 3
+        assert "▲ this machine is busy" in str(board.app.dashboard.table.border_subtitle)
+
+        await board.emit(PhaseChanged(Phase.IDLE, board.clock.now))
+        await busy_run(board, "read-10u")
+        assert "read-10u: this machine is busy" in [line.titles[0] for line in state.log.lines if line.titles]
+
+
+@pytest.mark.heavy
+async def test_a_series_names_a_busy_machine_in_the_border_and_not_in_each_step(tmp_path):
+    async with open_screen(tmp_path, (120, 40)) as board:
+        for number in (1, 2, 3):
+            await busy_run(board, "read-10u", step=f"step {number} of 3")
+        steps = board.app.state.steps.entries
+        assert [(step.cells["result"], step.tone) for step in steps] == [("▲ passed with warnings", "plain")] * 3
+        assert "▲ this machine is busy in 3 steps" in board.text()
 
 
 @pytest.mark.heavy

@@ -16,7 +16,7 @@ from confman_tui.presentation.page import Badge, Headline, ResultPage, Tone
 from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
 from confman_tui.results.metrics import BY_NAME
-from confman_tui.results.verdict import verdict_from_reasons
+from confman_tui.results.verdict import label_of, verdict_from_reasons
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ShownExperiment
@@ -82,8 +82,13 @@ class ExperimentFollower(RunnerFollower):
         tone: Tone = "warn" if verdict.reasons else "plain"
         if verdict.exit_code:
             tone = "bad"
+        elif verdict.only_local_limit:
+            tone = "plain"
+            cells["verdict"] = label_of(verdict.state)
         self._counted_steps[len(experiment.samples) - 1] = len(self.steps.finished)
         self.end_step(runs, f"{place} · {sample_text(experiment, sample)}", tone, cells)
+        last = len(self.steps.entries) - 1
+        self.replace_step(last, replace(self.steps.entries[last], local_limit=verdict.only_local_limit))
         self._mark_dropped_samples(experiment)
 
     def _mark_dropped_samples(self, experiment: Experiment) -> None:

@@ -91,6 +91,10 @@ def with_result(step: ListedStep, result: ScenarioResult, trial: Trial | None = 
     text = f"{badge.glyph} {badge.short_text or badge.text}"
     tone = badge.tone
     summary = ""
+    local_limit = "" if result.is_trial else verdict.only_local_limit
+    if local_limit:
+        text = f"{badge.glyph} {badge.state}"
+        tone = "plain"
     if trial is not None and not verdict.exit_code:
         text = summary = trial_outcome_text(trial)
         tone = "good" if trial.outcome is TrialOutcome.SUSTAINED else "warn"
@@ -101,7 +105,7 @@ def with_result(step: ListedStep, result: ScenarioResult, trial: Trial | None = 
     outcome = result.outcome
     metrics = _metric_cells(outcome.rps, outcome.p50_us, outcome.p99_us, outcome.failures)
     cells = {**step.cells, **metrics, _RESULT.title: text}
-    return replace(step, cells=cells, tone=tone, summary=summary, result=result)
+    return replace(step, cells=cells, tone=tone, summary=summary, result=result, local_limit=local_limit)
 
 
 def with_round(step: ListedStep, round_: DrillRound, name_of: NodeNames, limit_s: float | None) -> ListedStep:

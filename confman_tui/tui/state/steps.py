@@ -43,6 +43,8 @@ class ListedStep:
     """What the app's ``open_step`` shows; None if there is nothing to open."""
     history: History | None = field(default=None, compare=False)
     """The data of its lanes and graphs, if the step had a cluster of its own."""
+    local_limit: str = ""
+    """See `Verdict.only_local_limit`. The table's border names it once, in place of the rows."""
 
     @property
     def is_running(self) -> bool:

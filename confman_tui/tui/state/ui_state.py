@@ -124,6 +124,8 @@ class UiState:
     generator_sample: GeneratorSample | None = None
     generator_bound: GeneratorBound | None = None
     """Since when and why the load generator limits the run; None if it doesn't."""
+    limits_of_earlier_runs: frozenset[str] = frozenset()
+    """The labels of this machine's limits in the runs that have ended since the session was last idle."""
     open_downtime: WriteWindow | None = None
     """The write downtime that is still going on, or None."""
     last_ack: float | None = None

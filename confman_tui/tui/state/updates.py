@@ -69,6 +69,7 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.state.event_log import LogLine, election_line, log_line_for
 from confman_tui.tui.state.node_logs import OwnLogsState
+from confman_tui.tui.state.repeated_limits import without_repeated_limit
 from confman_tui.tui.state.rows import Row, RowStatus, has_a_rate, workload_row
 from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.session_steps import steps_after
@@ -126,6 +127,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         event = replace(event, diagnosis=state.own_logs.with_texts(event.diagnosis))
     election_origins = {election.origin for election in state.elections}
     line = log_line_for(with_shown_name(event, state), state.names, election_origins, now)
+    if line is not None:
+        line = without_repeated_limit(line, event, state)
     if line is not None:
         state.log.add(line)
     state.event_count += 1
@@ -373,6 +376,8 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.rate = None
             state.sample = None
             state.generator_bound = None
+            if result.generator_bound is not None:
+                state.limits_of_earlier_runs |= {result.generator_bound.bottleneck.label}
             state.last_result = result
             state.thresholds = result.thresholds
             state.batch = state.batch.with_result(result)
@@ -408,6 +413,7 @@ def _finish_batch(state: UiState) -> None:
     _unmark_queued_rows(state, state.queued_scenarios)
     state.queued_scenarios = []
     state.batch = replace(state.batch, finished=True)
+    state.limits_of_earlier_runs = frozenset()
     state.running_scenario = None
     state.rate = None
 

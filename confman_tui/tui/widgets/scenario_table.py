@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
@@ -15,6 +16,7 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
@@ -96,6 +98,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         state = frame.state
         row = self._selection.at_cursor(state)
         parts = _warning_parts(state, row) if isinstance(row, Row) else []
+        if (steps := self._selection.listed_steps(state)) is not None:
+            parts += _local_limit_parts(steps)
         if isinstance(row, Row) and row.history is not None and state.earlier is not None:
             parts.insert(0, Part(state.earlier.label))
         if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
@@ -252,7 +256,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         if row.verdict is not None and row.status not in (RowStatus.RUNNING, RowStatus.QUEUED):
             badge = badge_of(row.verdict)
             marker = f"{badge.glyph} "
-            if row.verdict.reasons:
+            if row.verdict.reasons and not _shares_its_only_warning(row, frame.state):
                 styles["scenario"] = verdict_style(badge, theme)
         fields["scenario"] = marker + row.name
         values = (
@@ -268,6 +272,18 @@ class ScenarioTable(FrameLines, can_focus=True):
 
 def _titles_line(first: str, columns: tuple[ScenarioColumn, ...], width: int, theme: ThemeStyles) -> Content:
     return table_line((first, *(column.title for column in columns)), columns, theme.dim, theme.dim, width)
+
+
+def _shares_its_only_warning(row: Row, state: UiState) -> bool:
+    """Return whether only a limit of this machine is wrong with several rows. The border then says that once."""
+    limits = [shown.verdict.only_local_limit for shown in state.shown_rows if shown.verdict is not None]
+    own_limit = "" if row.verdict is None else row.verdict.only_local_limit
+    return bool(own_limit) and limits.count(own_limit) > 1
+
+
+def _local_limit_parts(steps: Steps) -> list[Part]:
+    counts = Counter(step.local_limit for step in steps.entries if step.local_limit)
+    return [Part(f"▲ {limit} in {counted(count, steps.noun)}", short=f"▲ {limit}") for limit, count in counts.items()]
 
 
 def _warning_parts(state: UiState, selected: Row) -> list[Part]:
