@@ -1,5 +1,12 @@
 """Runs the session on its own thread, so that a slow frame of the TUI never delays measurements. Threads still share
-the GIL, so the load waits while the TUI computes; ``--workers 1`` moves it to another process."""
+the GIL, so the load waits while the TUI computes; ``--workers 1`` moves it to another process.
+
+The TUI calls the methods of `SessionThread` on its own thread. Most only `_post` a call of the `ActivityRunner` to the
+session's event loop, and return at once. What comes of it returns as events, through the sink that `start` was given.
+
+The thread runs `SessionThread._main`: it makes the `Session`, begins its first activity (finding the cluster, or the
+command that was given), waits for `quit`, and cleans up. Its last event is always the phase CLOSED.
+"""
 
 from __future__ import annotations
 
@@ -85,11 +92,14 @@ class SessionThread:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._session: Session | None = None
         self._fault_previewed_as_losing_quorum: tuple[FaultKind, str] | None = None
+        """The (kind, node) of the latest preview, if that warned the user that the fault would remove the quorum."""
         self._activities: ActivityRunner | None = None
         self._quit_event_on_loop: asyncio.Event | None = None
         self._quit_requested = threading.Event()
+        """Keeps a `quit` that comes before the loop can take commands."""
         self._is_interrupted = False
         self._events_before_start: list[Event] = []
+        """The session may start before the TUI can take events; they wait here."""
         self._sink: Sink = self._events_before_start.append
         self._sink_lock = threading.Lock()
         self._defers_engine = False
@@ -138,10 +148,13 @@ class SessionThread:
         return True
 
     def conclude(self, findings: Sequence[Finding]) -> CommandResult:
-        """Add what the front end has found, save the command's findings, and return the final result. How a dashboard
-        without a command was closed says nothing of its last run, so it is not saved with that."""
-        saved = self.result if self._command is None else self.result.with_finding(*findings)
-        result = save_command_findings(self._settings.output_dir, saved).with_finding(*findings)
+        """Add the front end's findings, save the command's findings, and return the final result.
+
+        Without a command, the front end's findings are not saved: how a dashboard was closed says nothing about the
+        last run that was made in it.
+        """
+        result_to_save = self.result if self._command is None else self.result.with_finding(*findings)
+        result = save_command_findings(self._settings.output_dir, result_to_save).with_finding(*findings)
         if self._session is not None:
             self._session.tree.conclude(result)
         return result
@@ -177,44 +190,47 @@ class SessionThread:
             self._sink(event)
 
     def _start_thread(self) -> None:
-        taking_commands = threading.Event()
+        """Start the thread, and wait until it takes commands or has crashed."""
+        ready_for_commands = threading.Event()
 
-        def live() -> None:
+        def run_session() -> None:
             try:
-                event_loop.run(self._main(taking_commands))
+                event_loop.run(self._main(ready_for_commands))
             except BaseException as error:
                 self._crash = self._crash or error
                 self._emit(PhaseChanged(Phase.CLOSED, now()))
             finally:
-                taking_commands.set()
+                ready_for_commands.set()
 
-        self._thread = start_thread(live, name="session")
-        taking_commands.wait()
+        self._thread = start_thread(run_session, name="session")
+        ready_for_commands.wait()
 
     async def _main(self, ready_for_commands: threading.Event) -> None:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
         command = self._command
-        first = self._first_activity
-        session = self._session = session_for(
-            self._settings, self._emit, self._make_local_cluster, interactive=command is None
-        )
+        session = session_for(self._settings, self._emit, self._make_local_cluster, interactive=command is None)
+        self._session = session
         session.confirmed_bytes = self._confirmed_bytes
         session.starts_engine = not self._defers_engine
+
+        first_activity = self._first_activity
         if command is not None:
-            first = Activity(self._settings.command, partial(self._run_command, command))
-        activities = self._activities = ActivityRunner(session, first)
-        following = start_task(follow_restarts(session, activities), name="restarts")
-        connecting = start_task(
+            first_activity = Activity(self._settings.command, partial(self._run_command, command))
+        activities = ActivityRunner(session, first_activity)
+        self._activities = activities
+        restart_task = start_task(follow_restarts(session, activities), name="restarts")
+        late_cluster_task = start_task(
             connect_when_cluster_appears(session, activities, _FIND_CLUSTER_ACTIVITY), name="late cluster"
         )
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_on_loop(activities, finish_checks=False)
+
         try:
             with event_loop.supervising(partial(self._fail, session)):
-                await self._quit_event_on_loop.wait()
-                await event_loop.cancel_and_wait([following, connecting])  # before their connection is closed
+                await self._quit_event_on_loop.wait()  # the session spends its life here
+                await event_loop.cancel_and_wait([restart_task, late_cluster_task])  # before their connection is closed
                 await activities.shut_down(STOP_WITHIN_S if command is None else None)
                 with contextlib.suppress(TimeoutError):
                     await session.close(within_s=CLOSE_WITHIN_S)
@@ -320,10 +336,11 @@ class SessionThread:
         self._post_beside_current_activity(lambda session: changes.change_users(session, factor))
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
-        # Another node may have failed while the confirmation was open.
-        warned = self._fault_previewed_as_losing_quorum == (kind, node)
+        # The fault may remove the quorum only if the user was warned of that: another node may have failed while the
+        # confirmation was open.
+        keep_quorum = self._fault_previewed_as_losing_quorum != (kind, node)
         self._fault_previewed_as_losing_quorum = None
-        self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
+        self._post(ActivityRunner.cause_fault, kind, node, keep_quorum, peer)
 
     def revive(self, *, if_any: bool = False, confirmed: Sequence[str] = ()) -> None:
         def undo(session: Session) -> None:
@@ -345,7 +362,8 @@ class SessionThread:
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         injector = self._injector()
-        plan = preview_power_cut(injector, kind) if node == ALL else injector.preview(kind, node, peer, by_key=True)
+        is_power_cut = node == ALL
+        plan = preview_power_cut(injector, kind) if is_power_cut else injector.preview(kind, node, peer, by_key=True)
         self._fault_previewed_as_losing_quorum = (kind, node) if plan.removes_quorum else None
         return plan
 

@@ -1,7 +1,14 @@
 """Monitors one cluster: turns status polls and acknowledged writes into events. Used on one event loop.
 
-The observer's process delivers each poll to `Monitor._on_poll`. That updates the view, and then tells the load's
-engine, the session's `ChangeListener` (elections, faults), the front ends (`ClusterChanged`) and health, in this order.
+Two things come in:
+
+- Polls. The observer's process delivers each to `Monitor._on_poll`. That updates the view, and then tells the load's
+  engine, the session's `ChangeListener` (elections, faults), the front ends (`ClusterChanged`) and health, in this
+  order.
+- Writes, of the load and of the observer's probe. They gather in the `HistoryRecorder`, from which
+  `Monitor.drain_writes` collects them several times a second, to report their counts and any write downtime.
+
+The rest of the session asks the monitor what is known of the cluster, or waits until the view meets a condition.
 """
 
 from __future__ import annotations
@@ -14,19 +21,17 @@ from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode
-from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
-from confman_tui.cluster.start_advice import start_advice
-from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.state_text import cluster_state_text
+from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, own_stalls_among
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.start import StartChild, start
@@ -43,8 +48,10 @@ from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import MembersRead, ObserverOptions
 from confman_tui.results.timeline.observed_events import ClusterChanged, FactObserved, TimeNotObserved
 from confman_tui.session.monitor_events import Level, MetricsScraped, NoticeGiven, PollingModeChanged
+from confman_tui.session.monitors.change_listener import ChangeListener
 from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
+from confman_tui.session.monitors.loop_lag import LoopLagMeter
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.plugins.adapter import reports_contacts
 from confman_tui.systems.signs import signs_of
@@ -61,38 +68,11 @@ QUIET_RUN_DRAIN_INTERVAL_S = 0.5
 _MAX_FRESH_POLL_AGE_S = 0.25
 """An older poll does not show that the observer still runs."""
 UNCHANGED_VIEW_EMIT_INTERVAL_S = 1.0
+"""How often the front ends get the view while nothing but its latencies changes."""
 FAST_POLLING_WAIT_S = 0.3
 """The max time that a fault is delayed for fast polling to start and record the state just before the fault."""
 HEALTH_CONCLUSIVE_TIMEOUT_S = 8.0
 """How long health may stay undecided: enough for two checks to time out, or to detect a stuck applied index."""
-LOOP_LAG_CHECK_INTERVAL_S = 0.25
-QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S = 0.5
-
-
-class ChangeListener:
-    """Receives each new view of the cluster and each single change (`Fact`) before the front ends do. Called on the
-    monitor's loop; must return at once. This base class ignores them."""
-
-    def on_view(self, view: ClusterView) -> None:
-        pass
-
-    def on_fact(self, fact: Fact) -> None:
-        pass
-
-    def on_unobserved(self, interval: Unobserved) -> None:
-        pass
-
-    def on_scrape(self, scrape: NodeScrape) -> None:
-        pass
-
-    def on_poll(self, poll: Poll) -> None:
-        """Handle a poll, after all its changes were reported."""
-
-    def on_writes(self, drained: WriteActivity) -> None:
-        """Handle the writes that have finished since the last call; called several times a second."""
-
-    def on_conclusion(self) -> None:
-        """Report what was held back for more evidence, because a result is drawn now."""
 
 
 class Monitor:
@@ -102,12 +82,11 @@ class Monitor:
     """Receives the observations; set it before `start`."""
     recording_writes = False
     """Whether each probe write (a small write that detects downtime) gets a unique key and is recorded."""
-    loop_lag_s = 0.0
     register_listeners: list[Callable[[Operation], None]]
     """Callbacks for each finished read or write of a register (a key that tests for stale reads); must not block."""
-    _max_loop_lag_s = 0.0
     _view_emitted_at = 0.0
     _why_polls_not_sent = ""
+    """The limit of this machine, such as no free port, that prevented the latest poll; empty if it was sent."""
     _refused_at = 0.0
     """When a poll was last throttled or denied."""
 
@@ -133,12 +112,14 @@ class Monitor:
         self.view_machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
         self.observation = Observation(options.pace, self._explain_stall)
+        """Finds the times in which the cluster was not observed."""
         self._leader_loss_filter = LeaderLossFilter()
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(
             write_times, threadsafe(self._poll_faster), probe_timeout_s=options.probe_timeout_s, has_workers=has_workers
         )
         self.downtime = DowntimeReporter(self.recorder, emit, clock)
+        self._loop_lag = LoopLagMeter(clock, self._is_undisturbed_run, on_freeze=self._on_loop_frozen)
         self.polling_intervals = options.pace
         self.metrics = MetricsHistory()
         tracker = HealthTracker(
@@ -187,7 +168,7 @@ class Monitor:
         await self.observer.start()
         self._tasks = [
             start_task(self._drain_forever(), name="drain"),
-            start_task(self._measure_loop_lag_forever(), name="lag"),
+            start_task(self._loop_lag.measure_forever(), name="lag"),
         ]
 
     async def stop(self) -> None:
@@ -199,11 +180,13 @@ class Monitor:
 
     async def start_fast_polling(self, reason: str) -> None:
         """Start fast polling before a fault; returns once each node was polled again, or after 0.3 s."""
-        before = self.observer.polls
+        polls_before = self.observer.polls
         self.observer.poll_faster(reason)
-        await self.wait_for(
-            lambda view: self.fast_polling and self.observer.polls >= before + len(self.nodes), FAST_POLLING_WAIT_S
-        )
+
+        def has_polled_each_node(view: ClusterView) -> bool:
+            return self.fast_polling and self.observer.polls >= polls_before + len(self.nodes)
+
+        await self.wait_for(has_polled_each_node, FAST_POLLING_WAIT_S)
 
     def _poll_faster(self, reason: str) -> None:
         self.observer.poll_faster(reason)
@@ -273,31 +256,14 @@ class Monitor:
 
     def describe_cluster_state(self) -> str:
         """Describe the cluster's state in one line, for a user who waits for a leader."""
-        view = self.view
-        name_of = self.node_names
-        names_by_state: dict[str, list[str]] = {}
-        for node in as_shown(view).nodes:
-            state = STATE_TEXT[node.state] + (f" ({node.detail})" if node.detail else "")
-            names_by_state.setdefault(state, []).append(name_of(node.node))
-        parts = [f"{' and '.join(names)} {state}" for state, names in names_by_state.items()]
-        term = f"term {view.term}; " if view.term is not None else ""
-        local_limit = f"{self._why_polls_not_sent}; " if self._why_polls_not_sent else ""
-        text = f"{local_limit}{term}{', '.join(parts)}"
-        if view.unconfigured_leader is not None:
-            text += f"; leader {view.unconfigured_leader} is not among --nodes"
-        if all(node.state is NodeState.SILENT for node in view.nodes):
-            text += "; --poll-timeout gives slow nodes more time"
-        if how_to_start := start_advice(view):
-            text += f"; {how_to_start}"
-        advice = {self.facts.advice_on(node.detail) for node in view.nodes if node.state is NodeState.NOT_READY} - {""}
-        return "; ".join((text, *sorted(advice)))
+        return cluster_state_text(self.view, self.node_names, self.facts.advice_on, self._why_polls_not_sent)
 
     def describe_unlisted_leader(self) -> str:
         """Say that the state is unknown without the leader's address, and how to give it; "" if that is not so."""
         finding = self.health.tracker.unlisted_leader(self.view)
-        return (
-            "" if finding is None else f"the cluster's state is unknown: {finding.text}. {finding.advice_with_command}"
-        )
+        if finding is None:
+            return ""
+        return f"the cluster's state is unknown: {finding.text}. {finding.advice_with_command}"
 
     @property
     def why_no_leader(self) -> str:
@@ -309,11 +275,12 @@ class Monitor:
         return view.why_no_leader
 
     def describe_missing_leader(self, waited_s: float) -> str:
-        if unknown := self.describe_unlisted_leader():
-            return unknown
-        unreachable = self.view.blindness is Blindness.UNREACHABLE
-        what = f"{self.why_no_leader}, so no leader was seen" if unreachable else "no leader"
-        return f"{what} within {waited_s:g} s: {self.describe_cluster_state()}"
+        unlisted_leader_text = self.describe_unlisted_leader()
+        if unlisted_leader_text:
+            return unlisted_leader_text
+        is_unreachable = self.view.blindness is Blindness.UNREACHABLE
+        problem = f"{self.why_no_leader}, so no leader was seen" if is_unreachable else "no leader"
+        return f"{problem} within {waited_s:g} s: {self.describe_cluster_state()}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], timeout_s: float) -> bool:
         """Wait until the cluster view meets the condition; return False on timeout."""
@@ -342,7 +309,9 @@ class Monitor:
 
         def is_settled(view: ClusterView) -> bool:
             settled = self.health.tracker.assess(view).settled
-            if not settled and view.at - began > UNCHANGED_VIEW_EMIT_INTERVAL_S and self._refused_at < began:
+            has_waited_long = view.at - began > UNCHANGED_VIEW_EMIT_INTERVAL_S
+            was_refused_meanwhile = self._refused_at >= began
+            if not settled and has_waited_long and not was_refused_meanwhile:
                 self.observer.poll_faster("evidence about a member is outstanding")
             return settled or stopped()
 
@@ -383,20 +352,17 @@ class Monitor:
         before = self.membership
         self.view_machine.membership = read.membership
         for fact in membership_changes(before, self.membership, read.at, read.uncertainty_s):
-            self._emit(FactObserved(fact))
-            self.listener.on_fact(fact)
+            self._report_fact(fact)
 
     def _on_poll(self, poll: Poll) -> None:
-        before = self._why_polls_not_sent
-        self._why_polls_not_sent = poll.detail if poll.kind is PollKind.NOT_SENT else ""
+        self._record_local_limit(poll)
         if self._why_polls_not_sent:
-            if self._why_polls_not_sent != before:
-                self._emit_warning(f"the nodes can't be polled; {self._why_polls_not_sent}")
             return
         if poll.kind is PollKind.UNTRUSTED:
             self._certificate_errors_by_node[poll.node] = poll.detail
         elif self._certificate_errors_by_node:
             self._certificate_errors_by_node.pop(poll.node, None)
+
         facts = list(self.view_machine.apply(poll))
         if poll.kind.is_refusal:
             self._refused_at = poll.answered
@@ -405,27 +371,45 @@ class Monitor:
         view = self.view
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
+
+        # A gap in the polls may be our own doing, so it is judged before the facts are passed on.
         self._report_unobserved(self.observation.record_poll(poll, view, suspended_s()))
         if self._clock() - poll.answered < _MAX_FRESH_POLL_AGE_S:
             self._starvation.note_running(poll.answered)
         in_doubt = self.observation.is_in_doubt
         facts = self._leader_loss_filter.filter(facts, poll, view, in_doubt=in_doubt)
+
         self.recorder.downtime_explainer.record_view(view)
         self.listener.on_view(view)
         for fact in facts:
-            self._emit(FactObserved(fact))
-            self.listener.on_fact(fact)
-            if fact.kind is FactKind.LEADER_ELSEWHERE and (unknown := self.describe_unlisted_leader()):
-                self._emit(NoticeGiven(Level.INFO, unknown, self._clock()))
+            self._report_fact(fact)
         if not poll.kind.is_refusal:
             self.listener.on_poll(poll)
-        changed = self.view_machine.changed
-        if changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
+
+        has_view_changed = self.view_machine.changed
+        if has_view_changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
             self._view_emitted_at = view.at
-            self._emit(ClusterChanged(view, self.loop_lag_s, news=changed))
+            self._emit(ClusterChanged(view, self.loop_lag_s, news=has_view_changed))
         under_load = self._is_undisturbed_run()
-        self.health.on_poll(poll, view, view_changed=changed, under_load=under_load, in_doubt=in_doubt)
+        self.health.on_poll(poll, view, view_changed=has_view_changed, under_load=under_load, in_doubt=in_doubt)
         self._poll_processed.set()
+
+    def _record_local_limit(self, poll: Poll) -> None:
+        """Record whether this machine has prevented the poll, and warn when it begins to."""
+        previous_reason = self._why_polls_not_sent
+        self._why_polls_not_sent = poll.detail if poll.kind is PollKind.NOT_SENT else ""
+        if self._why_polls_not_sent and self._why_polls_not_sent != previous_reason:
+            self._emit_warning(f"the nodes can't be polled; {self._why_polls_not_sent}")
+
+    def _report_fact(self, fact: Fact) -> None:
+        self._emit(FactObserved(fact))
+        self.listener.on_fact(fact)
+        if fact.kind is FactKind.LEADER_ELSEWHERE:
+            unlisted_leader_text = self.describe_unlisted_leader()
+            if unlisted_leader_text:
+                self._emit(NoticeGiven(Level.INFO, unlisted_leader_text, self._clock()))
+
+    # -- time that was not observed
 
     def conclude_observation(self) -> None:
         """Report the time since the last poll if it was not observed, as when this program has only just woken up."""
@@ -437,11 +421,14 @@ class Monitor:
         self._report_unobserved(self.observation.end_lasting(self._clock()))
 
     def _observer_wait_s(self) -> dict[int, float | None]:
+        """Return how long the observer's process has waited for a core, by its process ID."""
         pid = self.observer.pid
         return {} if pid is None else {pid: run_queue_wait_s(pid)}
 
     def _explain_stall(self, seconds: float) -> Bottleneck:
-        return cause_of_starvation(self.machine()) if self._starvation.was_starved(seconds) else Bottleneck.NOT_RECORDED
+        if self._starvation.was_starved(seconds):
+            return cause_of_starvation(self.machine())
+        return Bottleneck.NOT_RECORDED
 
     def _report_unobserved(self, intervals: list[Unobserved]) -> None:
         for period in own_stalls_among(intervals):
@@ -449,6 +436,8 @@ class Monitor:
         for interval in intervals:
             self._emit(TimeNotObserved(interval))
             self.listener.on_unobserved(interval)
+
+    # -- writes
 
     def drain_writes(self, *, everything: bool = False) -> None:
         """Collect the writes that finished since the last call, and emit their counts and any write downtime. With
@@ -460,7 +449,8 @@ class Monitor:
         self.listener.on_writes(drained)
 
     async def final_downtime(self, since: float, stop: asyncio.Event) -> tuple[WriteWindow, ...]:
-        """Wait until the writes have ended that hang in a gap since this time, and return all write downtime since."""
+        """Return all write downtime since this time. Whether a gap between writes is downtime can depend on a write
+        that is still in flight, so this first waits for such writes, unless ``stop`` is set."""
         stream = self.recorder.stream
         deadline = self._clock() + stream.record.longest_write_s
         self.drain_writes()
@@ -488,18 +478,14 @@ class Monitor:
             self._report_unobserved(self.observation.record_relay(self._clock(), is_stopped=self.is_relay_stopped()))
             self.drain_writes()
 
-    async def _measure_loop_lag_forever(self) -> None:
-        loop = asyncio.get_running_loop()
-        while True:
-            wait_s = QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S if self._is_undisturbed_run() else LOOP_LAG_CHECK_INTERVAL_S
-            due = loop.time() + wait_s
-            await asyncio.sleep(wait_s)
-            self.loop_lag_s = max(0.0, loop.time() - due)
-            self._max_loop_lag_s = max(self._max_loop_lag_s, self.loop_lag_s)
-            if self.loop_lag_s > LOOP_LAG_CHECK_INTERVAL_S:
-                self.downtime.record_freeze(self._clock() - self.loop_lag_s, self._clock())
+    # -- the lag of this event loop
+
+    @property
+    def loop_lag_s(self) -> float:
+        return self._loop_lag.latest_s
+
+    def _on_loop_frozen(self, start: float, end: float) -> None:
+        self.downtime.record_freeze(start, end)
 
     def pop_max_loop_lag_s(self) -> float:
-        worst = self._max_loop_lag_s
-        self._max_loop_lag_s = 0.0
-        return worst
+        return self._loop_lag.pop_max_s()

@@ -47,7 +47,8 @@ from confman_tui.session.events import (
     ReturnMeasured,
     Sink,
 )
-from confman_tui.session.monitors.cluster_monitor import ChangeListener, Monitor
+from confman_tui.session.monitors.change_listener import ChangeListener
+from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.session.monitors.restart_monitor import RestartMonitor

@@ -1,4 +1,9 @@
-"""Runs one activity of the session at a time, and queues requested scenarios. Used on the session's loop."""
+"""Runs one activity of the session at a time, and queues requested scenarios. Used on the session's loop.
+
+An *activity* is whatever takes long: finding the cluster, a run, a drill. While one is in progress, another is refused,
+with two exceptions: scenarios wait in a queue, and starting a local cluster replaces the search for one. A *short
+command*, such as a change of the rate or a fault, runs beside the activity.
+"""
 
 from __future__ import annotations
 
@@ -40,6 +45,7 @@ class Activity(msgspec.Struct, frozen=True):
     coroutine_function: Callable[[Session], Coroutine[Any, Any, object]]
     prepares_data: bool = False
     allowed_in_watch: bool = False
+    """Whether it only reads, so that a read-only session may run it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,9 +57,13 @@ class _RequestedScenarios:
     """Those that were requested together. They follow one another, in their own order."""
 
     def plus(self, names: tuple[str, ...]) -> _RequestedScenarios:
+        """Add a request. A single scenario that is already waiting keeps its place. Several at once are a suite, which
+        goes to the end as a whole: (a, c) plus (a, b) gives (c, a, b)."""
         if len(names) > 1:
-            return _RequestedScenarios((*(name for name in self.names if name not in names), *names), suite=names)
-        return replace(self, names=tuple(dict.fromkeys((*self.names, *names))))
+            others = tuple(name for name in self.names if name not in names)
+            return _RequestedScenarios(others + names, suite=names)
+        without_duplicates = tuple(dict.fromkeys(self.names + names))
+        return replace(self, names=without_duplicates)
 
     def as_activity(self) -> Activity:
         # Only the first of a suite starts from the seeded data: the others find what it has written.
@@ -90,6 +100,7 @@ class ActivityRunner:
         return True
 
     def begin(self, activity: Activity) -> None:
+        """Start the activity, or tell the user why that is not possible now."""
         if not (activity.allowed_in_watch or self._may_change_cluster()):
             return
         if self.busy:
@@ -113,8 +124,8 @@ class ActivityRunner:
             self.begin(_RequestedScenarios().plus(names).as_activity())
             return
         self._queued = self._queued.plus(names)
-        after = "" if self._latest_activity.prepares_data else self._latest_activity.name
-        self._session.emit(RunDeferred(self._queued.names, self._session.clock(), after))
+        awaited_activity = "" if self._latest_activity.prepares_data else self._latest_activity.name
+        self._session.emit(RunDeferred(self._queued.names, self._session.clock(), awaited_activity))
 
     def _take_queued(self) -> _RequestedScenarios:
         waiting = self._queued
@@ -130,28 +141,34 @@ class ActivityRunner:
         self._session.stop()
 
     def _on_activity_done(self, task: asyncio.Task[object]) -> None:
+        """Begin the replacement, if there is one. Otherwise report the activity's error, and run or drop the queue."""
         error = None if task.cancelled() else task.exception()
         replacement = self._replacement
         self._replacement = None
-        if replacement is not None and not self._session.stops.exiting.is_set() and not self._session.is_open:
+        still_needs_cluster = not self._session.stops.exiting.is_set() and not self._session.is_open
+        if replacement is not None and still_needs_cluster:
             self.begin(replacement)
             return
+
         if error is not None:
             self._report_error(error)
         if not self._queued.names:
             return
-        if task.cancelled() or error is not None:
-            failed = self._latest_activity
-            self._drop_queued_scenarios("the data is not seeded" if failed.prepares_data else f"{failed.name} failed")
-        else:
+        has_succeeded = error is None and not task.cancelled()
+        if has_succeeded:
             self.begin(self._take_queued().as_activity())
+        elif self._latest_activity.prepares_data:
+            self._drop_queued_scenarios("the data is not seeded")
+        else:
+            self._drop_queued_scenarios(f"{self._latest_activity.name} failed")
 
     def stop(self) -> None:
         """Drop the queued scenarios, and stop the current activity unless it is preparing data for them."""
         if not self.busy:
             self._session.notice("there is nothing to stop")
             return
-        if not (self._queued.names and self._latest_activity.prepares_data):
+        is_preparing_for_queue = bool(self._queued.names) and self._latest_activity.prepares_data
+        if not is_preparing_for_queue:
             self._session.stop()
         if self._queued.names:
             self._drop_queued_scenarios("stopped")
@@ -174,7 +191,8 @@ class ActivityRunner:
             self._session.interrupt()
 
     async def shut_down(self, within_s: float | None) -> None:
-        """Wait for the activity that `quit` has stopped. Cancel it ``within_s`` seconds after its checks, if given."""
+        """Wait for the activity that `quit` has stopped. With ``within_s``, cancel it after that many seconds, which
+        only count from when it is no longer finishing its checks."""
         if self._task is None:
             return
         session = self._session
@@ -215,6 +233,7 @@ class ActivityRunner:
     # -- what went wrong
 
     def _report_error(self, error: BaseException) -> None:
+        """Turn an activity's expected error into a question, the offline phase, a notice or a finding."""
         session = self._session
         if isinstance(error, StoppedError):
             error = SearchStoppedError()

@@ -1,5 +1,12 @@
-"""Runs scenarios in turn, series over user counts, rates or payload sizes, and the sweep over key counts. Each step is
-an ordinary run on the same data. If the user stops a series, its finished steps are saved."""
+"""Runs scenarios in turn, and series of runs.
+
+- A *suite* is several scenarios that were requested together. They run in turn, and are saved as one.
+- A *series* runs one scenario once for each of several user counts, rates or payload sizes. Each of these *steps* is an
+  ordinary run. If the user stops a series, its finished steps are saved.
+- The *sweep* is a series over key counts: it seeds more keys before each step, and measures reads and writes.
+
+A run that starts *fresh* first has the keys of earlier runs removed, so that it finds only the seeded data.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +19,7 @@ from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.text.numbers import name_list
+from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.repeats import repetitions_of
@@ -44,7 +52,8 @@ def step_file_stem(kind: SeriesKind, scenario: str, value: int) -> str:
 
 
 def _step_label(number: int, total: int, value: str = "") -> str:
-    return f"step {number} of {total}" + (f": {value}" if value else "")
+    label = f"step {number} of {total}"
+    return f"{label}: {value}" if value else label
 
 
 class TooManyKeysError(UsageError):
@@ -78,15 +87,15 @@ class SeriesSaver:
         if not measured.points:
             session.saver.discard_series()
             return
-        short = len(measured.points) < len(measured.wanted)
-        ended = replace(measured, stopped_early=short or session.stopping())
+        lacks_steps = len(measured.points) < len(measured.wanted)
+        ended = replace(measured, stopped_early=lacks_steps or session.stopping())
         ended = session.saver.end_series(ended, effective_settings(session))
         session.tree.add_part(ended)
         session.emit(SeriesEnded(ended))
         session.saver.close_series_recording()
 
     def skip_step(self, value: int) -> None:
-        wanted = tuple(held for held in self.series.wanted if held != value)
+        wanted = tuple(other for other in self.series.wanted if other != value)
         self.series = replace(self.series, wanted=wanted)
 
     def add_step(self, value: int, results: tuple[ScenarioResult, ...]) -> None:
@@ -103,25 +112,37 @@ async def run_scenarios_in_turn(
     Raises UsageError if a pre-run check fails, ClusterError without leader or seed data."""
     refuse_writes(session.settings.read_only, names)
     session.stops.begin_activity()
-    plans = [
-        plan_for(session, scenario, step)
-        for scenario in map(session.settings.scenario, names)
-        for step in _steps_by_value(session, scenario).values() or [None]
-    ]
+    plans = _plans_of_all_runs(session, names)
     await preflight(session, plans * session.settings.repeat)
     await seed_if_needed(session)
     if not session.settings.payload_steps:  # now, so that a suite's readers find the keys of its writers
         await reseed_if_payload_changed(session, *(plan.workload for plan in plans))
-    done: list[ScenarioResult] = []
+
+    results: list[ScenarioResult] = []
+    # The suite's scenarios follow one another, so there are up to three groups: before the suite, in it, and after it.
     for is_in_suite, group in groupby(names, lambda name: suite is None or name in suite):
         scenarios = [session.settings.scenario(name) for name in group]
         if is_in_suite and len(scenarios) > 1 and not session.is_sample:
-            done += await _run_suite(session, scenarios, fresh)
+            results += await _run_suite(session, scenarios, fresh)
         else:
-            writing = [scenario.name for scenario in scenarios if scenario.write_share > 0]
-            done += await _run_each(session, scenarios, [name for name in fresh if name in writing])
+            writing_names = [scenario.name for scenario in scenarios if scenario.write_share > 0]
+            fresh_writing_names = [name for name in fresh if name in writing_names]
+            results += await _run_each(session, scenarios, fresh_writing_names)
     session.report_idle()
-    return tuple(done)
+    return tuple(results)
+
+
+def _plans_of_all_runs(session: Session, names: Sequence[str]) -> list[RunPlan]:
+    """Return a plan for each scenario or, in a series, for each of its steps."""
+    plans = []
+    for name in names:
+        scenario = session.settings.scenario(name)
+        steps = _steps_by_value(session, scenario).values()
+        if steps:
+            plans += [plan_for(session, scenario, step) for step in steps]
+        else:
+            plans.append(plan_for(session, scenario, None))
+    return plans
 
 
 async def _run_suite(session: Session, scenarios: Sequence[Scenario], fresh: Collection[str]) -> list[ScenarioResult]:
@@ -136,17 +157,20 @@ async def _run_suite(session: Session, scenarios: Sequence[Scenario], fresh: Col
 async def _run_each(
     session: Session, scenarios: Sequence[Scenario], fresh: Collection[str], baseline: PreviousSuite | None = None
 ) -> list[ScenarioResult]:
-    """Run each scenario, or its series if the settings have steps. Return the results of the former."""
-    done = []
+    """Run each scenario and return the results. If the settings have steps, run each as a series instead, which
+    reports its own results."""
+    results = []
     for scenario in scenarios:
         if session.stopping():
             break
         _kind, step_values = _series_kind_and_values(session.settings)
         if step_values:
             await _run_steps(session, scenario)
-        elif result := await run_scenario(session, scenario, fresh=scenario.name in fresh, baseline=baseline):
-            done.append(result)
-    return done
+            continue
+        result = await run_scenario(session, scenario, fresh=scenario.name in fresh, baseline=baseline)
+        if result is not None:
+            results.append(result)
+    return results
 
 
 async def _run_steps(session: Session, scenario: Scenario) -> None:
@@ -154,12 +178,12 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     because costs grow with the key count. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     check_volume(session, scenario_names=(scenario.name,))
-    kind, wanted = _series_kind_and_values(settings)
-    of_payloads = kind is SeriesKind.PAYLOAD
-    length = step_duration_s(settings, settings.step_s) or 0.0
+    kind, step_values = _series_kind_and_values(settings)
+    step_s = step_duration_s(settings, settings.step_s) or 0.0
     tier = session.cluster.dataset.tier.name
     manifest = {"protocol": session.cluster.found.access_for(scenario.workload).protocol}
-    with SeriesSaver(session, RunSeries(kind, (scenario.name,), tier, length, wanted, ()), manifest) as saver:
+    series = RunSeries(kind, (scenario.name,), tier, step_s, step_values, points=())
+    with SeriesSaver(session, series, manifest) as saver:
         for value, step in _steps_by_value(session, scenario).items():
             if session.stopping():
                 break
@@ -169,13 +193,16 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
             saver.add_step(value, (result,))
             if result.aborted:
                 break
+
     dataset = session.cluster.dataset
-    if of_payloads and dataset.seeded_value_bytes != dataset.default_value_bytes and not session.stopping():
+    has_changed_values = kind is SeriesKind.PAYLOAD and dataset.seeded_value_bytes != dataset.default_value_bytes
+    if has_changed_values and not session.stopping():
         session.report_phase(Phase.SEEDING, f"{step_value_text(kind, dataset.default_value_bytes)} again")
         await dataset.reseed(dataset.default_value_bytes)
 
 
 def _series_kind_and_values(settings: Settings) -> tuple[SeriesKind, tuple[int, ...]]:
+    """Return what the settings vary, and its value in each step. There are no values if they ask for no series."""
     if settings.user_steps:
         return SeriesKind.USERS, settings.user_steps
     if settings.rate_steps:
@@ -184,24 +211,31 @@ def _series_kind_and_values(settings: Settings) -> tuple[SeriesKind, tuple[int, 
 
 
 def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesStep]:
+    """Return the steps of the scenario's series; none if the settings ask for no series."""
     settings = session.settings
-    kind, wanted = _series_kind_and_values(settings)
-    of_payloads = kind is SeriesKind.PAYLOAD
-    reset = partial(reset_to_seeded, session) if scenario.write_share > 0 or settings.fresh else None
-    return {
-        value: SeriesStep(
-            label=_step_label(number, len(wanted), step_value_text(kind, value) if of_payloads else ""),
+    kind, step_values = _series_kind_and_values(settings)
+    starts_fresh = scenario.write_share > 0 or settings.fresh
+    steps = {}
+    for number, value in enumerate(step_values, start=1):
+        step = SeriesStep(
+            label=_step_label(number, len(step_values)),
             stem=step_file_stem(kind, scenario.name, value),
             duration_s=step_duration_s(settings, settings.step_s),
-            users=value if kind is SeriesKind.USERS else settings.users,
-            rate=value if kind is SeriesKind.RATE else None,
-            payload_bytes=value if of_payloads else None,
-            prepare=_make_reseed_callback(session, scenario, value) if of_payloads else reset,
+            users=settings.users,
+            prepare=partial(reset_to_seeded, session) if starts_fresh else None,
             kind=kind,
-            planned_steps=len(wanted),
+            planned_steps=len(step_values),
         )
-        for number, value in enumerate(wanted, start=1)
-    }
+        if kind is SeriesKind.USERS:
+            step = replace(step, users=value)
+        elif kind is SeriesKind.RATE:
+            step = replace(step, rate=value)
+        else:
+            label = _step_label(number, len(step_values), step_value_text(kind, value))
+            reseed = _make_reseed_callback(session, scenario, value)
+            step = replace(step, label=label, payload_bytes=value, prepare=reseed)
+        steps[value] = step
+    return steps
 
 
 def _make_reseed_callback(session: Session, scenario: Scenario, payload_bytes: int) -> Callable[[], Awaitable[None]]:
@@ -225,17 +259,18 @@ async def run_sweep(session: Session) -> None:
     session.stops.begin_activity()
     step = SeriesStep("", "", None if session.settings.count else DEFAULT_SWEEP_RUN_S)
     check_volume(session, command=SWEEP)
-    dataset, sizes = session.cluster.dataset, session.settings.entries
-    held = await session.cluster.count_keys() or 0
-    (await dataset.quota.fetch()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
-    await preflight(
-        session,
-        [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS] * len(sizes),
-        scheduled=False,
-        extra_keys=max(0, sizes[-1] - dataset.tier.key_count),
-    )
+    dataset = session.cluster.dataset
+    sizes = session.settings.entries
+    present_keys = await session.cluster.count_keys() or 0
+    free_quota = await dataset.quota.fetch()
+    free_quota.check("the sweep", sizes[-1] - present_keys, dataset.default_value_bytes)
+    plans_of_one_step = [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS]
+    extra_keys = max(0, sizes[-1] - dataset.tier.key_count)
+    await preflight(session, plans_of_one_step * len(sizes), scheduled=False, extra_keys=extra_keys)
+
     await seed_if_needed(session)
-    await reseed_if_payload_changed(session, *(session.settings.scenario(name).workload for name in SWEEP_SCENARIOS))
+    workloads = [session.settings.scenario(name).workload for name in SWEEP_SCENARIOS]
+    await reseed_if_payload_changed(session, *workloads)
     if not session.stopping():
         try:
             await _run_sweep_steps(session)
@@ -251,39 +286,46 @@ async def _run_sweep_steps(session: Session) -> None:
     """Measure at each key count, removing a run's writes before the next, then reset the data. Raises UsageError if the
     tier has too many keys or a step needs too much memory. Finished steps are saved even after a ClusterError."""
     settings = session.settings
-    sizes = settings.entries
-    length = step_duration_s(settings, DEFAULT_SWEEP_RUN_S) or 0.0
+    step_s = step_duration_s(settings, DEFAULT_SWEEP_RUN_S) or 0.0
     tier = session.cluster.dataset.tier.name
-    with SeriesSaver(session, RunSeries(SeriesKind.ENTRIES, SWEEP_SCENARIOS, tier, length, sizes, ())) as saver:
+    series = RunSeries(SeriesKind.ENTRIES, SWEEP_SCENARIOS, tier, step_s, settings.entries, points=())
+    with SeriesSaver(session, series) as saver:
         try:
-            held, left_out, too_many = 0, list[str](), ""
-            # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.
-            session.report_phase(Phase.CLEANING, "what earlier runs left")
-            await session.cluster.dataset.reset()
-            for number, size in enumerate(sizes, start=1):
-                held = await _seed_up_to(session, size)
-                if session.stopping():
-                    break
-                if held > MAX_KEY_COUNT_RATIO * size:
-                    saver.skip_step(size)
-                    left_out.append(f"{size:,}")
-                    too_many = f"keys are skipped: the tier has {held:,} already"
-                    continue
-                if left_out:
-                    session.notice(f"{name_list(left_out)} {too_many}", Level.WARNING)
-                    left_out.clear()
-                results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, saver.series)
-                saver.add_step(size, results)
-                if any(result.aborted for result in results):
-                    break
-            if not saver.series.points and not session.stopping():
-                raise TooManyKeysError(held, len(session.cluster.dataset.keys))
+            await _measure_at_each_size(session, settings.entries, saver)
         except ClusterError:
             raise  # the cluster accepts no writes, so it would not remove anything either
         except BaseException:
             await _remove_sweep_keys(session)
             raise
         await _remove_sweep_keys(session)
+
+
+async def _measure_at_each_size(session: Session, sizes: Sequence[int], saver: SeriesSaver) -> None:
+    """Skip the sizes that the tier already exceeds, and raise TooManyKeysError if that leaves none."""
+    # Entries of earlier runs in these namespaces would be counted here, but removed before the first writes.
+    session.report_phase(Phase.CLEANING, "what earlier runs left")
+    await session.cluster.dataset.reset()
+    key_count = 0
+    skipped_sizes: list[str] = []
+    skip_reason = ""
+    for number, size in enumerate(sizes, start=1):
+        key_count = await _seed_up_to(session, size)
+        if session.stopping():
+            break
+        if key_count > MAX_KEY_COUNT_RATIO * size:
+            saver.skip_step(size)
+            skipped_sizes.append(f"{size:,}")
+            skip_reason = f"the tier has {key_count:,} already"
+            continue
+        if skipped_sizes:  # one warning for all of them
+            session.notice(f"{name_list(skipped_sizes)} keys are skipped: {skip_reason}", Level.WARNING)
+            skipped_sizes.clear()
+        results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, saver.series)
+        saver.add_step(size, results)
+        if any(result.aborted for result in results):
+            break
+    if not saver.series.points and not session.stopping():
+        raise TooManyKeysError(key_count, len(session.cluster.dataset.keys))
 
 
 async def _remove_sweep_keys(session: Session) -> None:
@@ -295,40 +337,43 @@ async def _remove_sweep_keys(session: Session) -> None:
 
 async def _seed_up_to(session: Session, size: int) -> int:
     """Seed keys until the tier has ``size`` of them; returns the actual number."""
-    held = await session.cluster.count_keys()
-    if held is None or held >= size or session.stopping():
-        return held or 0
+    present_keys = await session.cluster.count_keys()
+    if present_keys is None or present_keys >= size or session.stopping():
+        return present_keys or 0
     session.report_phase(Phase.SEEDING, f"up to {SeedVolume(size, session.cluster.dataset.default_value_bytes)}")
-    await session.cluster.dataset.seed_extra_keys(size - held)
+    await session.cluster.dataset.seed_extra_keys(size - present_keys)
     return size
 
 
 def _with_key_count_note(result: ScenarioResult, wanted_keys: int) -> ScenarioResult:
-    found = [run.entries_before for run in repetitions_of(result)]
-    off = max(found, key=lambda entries: abs(entries - wanted_keys))
-    if abs(off - wanted_keys) <= max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * wanted_keys):
+    """Add a note if the step, or one of its repetitions, began with noticeably more or fewer keys than wanted."""
+    key_counts = [run.entries_before for run in repetitions_of(result)]
+    furthest_count = max(key_counts, key=lambda count: abs(count - wanted_keys))
+    tolerance = max(KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE * wanted_keys)
+    if abs(furthest_count - wanted_keys) <= tolerance:
         return result
-    why = "others wrote" if off > wanted_keys else "others removed some"
-    note = f"ran with {off:,} keys, not {wanted_keys:,}: {why} meanwhile"
-    return replace(result, note="; ".join(filter(None, [result.note, note])), caveat=note)
+    why = "others wrote" if furthest_count > wanted_keys else "others removed some"
+    caveat = f"ran with {furthest_count:,} keys, not {wanted_keys:,}: {why} meanwhile"
+    note = f"{result.note}; {caveat}" if result.note else caveat
+    return replace(result, note=note, caveat=caveat)
 
 
 async def _measure_sweep_step(
     session: Session, label: str, key_count: int, sweep: RunSeries
 ) -> tuple[ScenarioResult, ...]:
+    """Run each of the sweep's scenarios at this key count, and then remove what they wrote."""
     results: list[ScenarioResult] = []
     for name in SWEEP_SCENARIOS:
         scenario = session.settings.scenario(name)
-
-        async def prepare(writes: bool = scenario.write_share > 0) -> None:
-            session.report_phase(Phase.CLEANING, "what was written meanwhile")
-            # the probe writes while there is no other load
-            await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
-
-        stem = step_file_stem(SeriesKind.ENTRIES, name, key_count)
-        runs = len(sweep.wanted) * len(sweep.scenarios)
-        length_s = sweep.step_s or None
-        step = SeriesStep(label, stem, length_s, prepare=prepare, faults=False, kind=sweep.kind, planned_steps=runs)
+        step = SeriesStep(
+            label=label,
+            stem=step_file_stem(SeriesKind.ENTRIES, name, key_count),
+            duration_s=sweep.step_s or None,
+            prepare=partial(_restore_key_count, session, scenario),
+            faults=False,
+            kind=sweep.kind,
+            planned_steps=len(sweep.wanted) * len(sweep.scenarios),
+        )
         result = await run_scenario(session, scenario, step)
         if result is None:
             return tuple(results)
@@ -340,3 +385,12 @@ async def _measure_sweep_step(
         session.report_phase(Phase.CLEANING, "what was written")
         await session.cluster.dataset.reset()
     return tuple(results)
+
+
+async def _restore_key_count(session: Session, scenario: Scenario) -> None:
+    """Remove what was written since the step's keys were seeded, before each run of the scenario."""
+    session.report_phase(Phase.CLEANING, "what was written meanwhile")
+    if scenario.write_share > 0:
+        await session.cluster.dataset.reset()
+    else:  # only the probe has written, as it does while there is no other load
+        await session.cluster.dataset.remove_spent_probe_keys()

@@ -1,5 +1,8 @@
 """Records one scenario's run: turns the engine's samples into events and file rows.
 
+The session calls `ScenarioRun.record_sample` once a second, and `ScenarioRun.record_event` for each of its events. Each
+sample becomes a row of ``timeline.csv``, with notes on the events since the previous row.
+
 Afterwards, ``run_result.py`` builds the result from this record, and ``result_saver.py`` saves it."""
 
 from __future__ import annotations
@@ -211,16 +214,18 @@ class ScenarioRun:
         began = self.outcome.first_request_at(self.plan.warmup_s)
         self.standstills.conclude()
         windows = await self._monitor.final_downtime(began, stop)
-        under_load = [window for window in windows if window.began_under_load(self.outcome.stopped_at)]
-        self.outages = self.timeline.outages_of(under_load, began, self.outcome.ended, self.outcome.ended)
+        windows_under_load = [window for window in windows if window.began_under_load(self.outcome.stopped_at)]
+        self.outages = self.timeline.outages_of(windows_under_load, began, self.outcome.ended, self.outcome.ended)
 
     def unobserved_between(self, start: float, end: float) -> list[Unobserved]:
-        """Leave out the time in which our own faults took every node away: we know what the cluster did then."""
-        return [
-            gap
-            for gap in self.timeline.unobserved(start, end)
-            if gap.cause is not Blindness.UNREACHABLE or not self.faults.took_all_nodes_by(gap.start + MIN_UNOBSERVED_S)
-        ]
+        """Return the times in which the cluster was not observed. A time in which our own faults had taken every node
+        away does not count, since we know what the cluster did then."""
+        gaps = []
+        for gap in self.timeline.unobserved(start, end):
+            is_unreachable = gap.cause is Blindness.UNREACHABLE
+            if not (is_unreachable and self.faults.took_all_nodes_by(gap.start + MIN_UNOBSERVED_S)):
+                gaps.append(gap)
+        return gaps
 
     def record_sample(self, sample: SecondSample) -> None:
         """Give a second's sample to the run's files and checks, and emit it as `SampleRecorded`."""
@@ -230,8 +235,9 @@ class ScenarioRun:
         # None unless this program stood still in that second, whose numbers then say nothing about the cluster
         disturbance = self.standstills.record(sample)
 
-        if (bound := self.generator.add_second(sample, cpu_sample)) is not None:
-            self._next_row.notes.append(f"{Reason.GENERATOR_BOUND}: {bound.reason}")
+        reached_limit = self.generator.add_second(sample, cpu_sample)
+        if reached_limit is not None:
+            self._next_row.notes.append(f"{Reason.GENERATOR_BOUND}: {reached_limit.reason}")
         if self._files is not None:
             self._files.write_latencies(sample)
         is_running = self.outcome is None
@@ -303,7 +309,7 @@ class ScenarioRun:
         self._files = files
         self.cluster.generator_monitor.begin_run()
         self.cluster.node_reader.request_reading()
-        used_before = self._monitor.monitoring_overhead()
+        overhead_before = self._monitor.monitoring_overhead()
         self.threshold_monitor.emit_initial_state()
         try:
             try:
@@ -311,7 +317,7 @@ class ScenarioRun:
             finally:
                 files.close()
                 self.cluster.node_reader.request_reading()
-                self.monitoring_overhead = self._monitor.monitoring_overhead().since(used_before)
+                self.monitoring_overhead = self._monitor.monitoring_overhead().since(overhead_before)
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:

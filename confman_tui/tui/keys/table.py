@@ -13,6 +13,7 @@ from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
 RUN_ACTION_PREFIX = "run."
+"""Followed by a scenario's name, the ID of the action that runs it."""
 RARE_RANK = 12
 
 
@@ -39,6 +40,7 @@ class Action:
         return self.textual_action or self.id
 
 
+# Shorthands for the rows of `ACTIONS`, which give id, key, label and help in this order.
 _load = partial(Action, section="Load", changes_cluster=True)
 _fault = partial(Action, section="Elections", changes_cluster=True)
 _view = partial(Action, section="View")
@@ -52,27 +54,34 @@ def describe_load(scenario: Scenario) -> str:
 def describe_mix(scenario: Scenario) -> str:
     """Describe the requests that a scenario sends, such as ``reads`` or ``20 % writes``."""
     workload = scenario.workload
-    share = scenario.write_share
-    what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
-    if scenario.name == workload.name:
-        return "locustfile" if workload.locustfile else what
-    if workload.watchers or workload.leases:
-        what = "watches" if workload.watchers else "leases"
-    elif OperationKind.CAS in workload.mix:
-        what = "compare-and-swap"
-    elif share == 1 and not any(workload.think_s):
-        what = "non-stop writes"
-    return what
+    write_share = scenario.write_share
+    if scenario.name == workload.name:  # it was made from a named workload, such as a preset or the user's file
+        return "locustfile" if workload.locustfile else _describe_write_share(write_share)
+    if workload.watchers:
+        return "watches"
+    if workload.leases:
+        return "leases"
+    if OperationKind.CAS in workload.mix:
+        return "compare-and-swap"
+    if write_share == 1 and not any(workload.think_s):
+        return "non-stop writes"
+    return _describe_write_share(write_share)
+
+
+def _describe_write_share(write_share: float) -> str:
+    if write_share == 0:
+        return "reads"
+    if write_share == 1:
+        return "writes"
+    return f"{write_share * 100:.0f} % writes"
 
 
 def _scenario_action(scenario: Scenario) -> Action:
-    about = f"Run {scenario.name}: {describe_load(scenario)}"
-    label = f"run {scenario.name}"
     return _load(
-        f"{RUN_ACTION_PREFIX}{scenario.name}",
-        scenario.key,
-        label,
-        about,
+        id=f"{RUN_ACTION_PREFIX}{scenario.name}",
+        key=scenario.key,
+        label=f"run {scenario.name}",
+        help=f"Run {scenario.name}: {describe_load(scenario)}",
         rank=1,
         textual_action=f"run({scenario.name!r})",
     )
@@ -182,8 +191,10 @@ class KeyTable:
 
     def shown_key(self, action: str, keymap: Mapping[str, str]) -> str:
         """Return an action's key as it is displayed; empty if this table lacks the action."""
-        known = self.by_id.get(action)
-        return "" if known is None else format_key(keymap.get(action, known.key))
+        if action not in self.by_id:
+            return ""
+        default_key = self.by_id[action].key
+        return format_key(keymap.get(action, default_key))
 
 
 DASHBOARD_KEYS = KeyTable(ACTIONS, KEY_BAR_GROUPS)
@@ -191,9 +202,14 @@ DASHBOARD_KEYS = KeyTable(ACTIONS, KEY_BAR_GROUPS)
 
 def with_locustfiles(files: Iterable[Scenario], keymap: Mapping[str, str]) -> KeyTable:
     """Return the dashboard's key table plus an action to run each locustfile; ``keymap`` wins a conflict over a key."""
-    taken = {key.strip() for keys in keymap.values() for key in keys.split(",")}
-    own = [replace(_scenario_action(one), key="" if one.key in taken else one.key, label=one.name) for one in files]
-    return KeyTable((*own, *ACTIONS), KEY_BAR_GROUPS)
+    remapped_keys: set[str] = set()
+    for keys in keymap.values():
+        remapped_keys.update(key.strip() for key in keys.split(","))
+    file_actions = []
+    for file in files:
+        key = "" if file.key in remapped_keys else file.key
+        file_actions.append(replace(_scenario_action(file), key=key, label=file.name))
+    return KeyTable(tuple(file_actions) + ACTIONS, KEY_BAR_GROUPS)
 
 
 def binding_ids() -> frozenset[str]:
@@ -206,7 +222,10 @@ def format_key(key: str) -> str:
     if not key:
         return "–"
     first = key.split(",")[0].strip()
-    return KEY_SYMBOLS.get(first, first.upper() if first[0] == "f" and first[1:].isdigit() else first)
+    is_function_key = first[0] == "f" and first[1:].isdigit()
+    if is_function_key:
+        return first.upper()
+    return KEY_SYMBOLS.get(first, first)
 
 
 def shown_key(action: str, keymap: Mapping[str, str]) -> str:
@@ -214,13 +233,18 @@ def shown_key(action: str, keymap: Mapping[str, str]) -> str:
 
 
 def key_help_text() -> str:
-    rows = [(f'"{a.id}"' if "." in a.id else a.id, _key_text(a.key), a.help) for a in ACTIONS]
-    ids, keys = (max(len(row[column]) for row in rows) for column in (0, 1))
-    lines = [
-        "actions that can be rebound in the [keys] table of the settings file:",
-        "",
-        f"  {'action':<{ids}}  {'default key':<{keys}}  does",
-        *(f"  {name:<{ids}}  {key:<{keys}}  {text}" for name, key, text in rows),
+    """Return the table of all actions and their default keys, for someone who edits the settings file."""
+    rows = []
+    for action in ACTIONS:
+        toml_name = f'"{action.id}"' if "." in action.id else action.id  # in TOML, a bare dot would begin a table
+        rows.append((toml_name, _key_text(action.key), action.help))
+    name_width = max(len(name) for name, _, _ in rows)
+    key_width = max(len(key) for _, key, _ in rows)
+
+    lines = ["actions that can be rebound in the [keys] table of the settings file:", ""]
+    for name, key, text in [("action", "default key", "does"), *rows]:
+        lines.append(f"  {name:<{name_width}}  {key:<{key_width}}  {text}")
+    lines += [
         "",
         "for example, to kill the leader with K or F9 (--print-config says where the file is looked for):",
         "",
