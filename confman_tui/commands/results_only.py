@@ -111,5 +111,7 @@ def results_only(directory: Path, *, as_json: bool = False, verbose: bool = Fals
     command = CommandResult((*loaded.results, *loaded.series))
     pages = [scenarios_page(list(group)) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
     pages = led_by_verdict(command, [*pages, *map(series_page, loaded.series)])
-    text = render_text(pages if verbose else [page.without_diagnostics() for page in pages], terminal_of(sys.stdout))
+    if not verbose:
+        pages = [page.without_diagnostics().folded("--verbose") for page in pages]
+    text = render_text(pages, terminal_of(sys.stdout))
     return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

@@ -27,7 +27,7 @@ def pace_text(results: Sequence[ScenarioResult], labels: Sequence[str]) -> str:
             labels_by_pacer.setdefault(pacer, []).append(label)
     if len(results) == 1:
         return "".join(f"{pacer} caps this throughput" for pacer in labels_by_pacer)
-    return "; ".join(f"{pacer} caps {name_list(paced)}" for pacer, paced in labels_by_pacer.items())
+    return "; ".join(f"{pacer} caps req/s in {name_list(paced)}" for pacer, paced in labels_by_pacer.items())
 
 
 def pacer_of(result: ScenarioResult) -> str:

@@ -1,8 +1,10 @@
 """Every renderer says the same of a result, and every word that it says is explained."""
 
+import html
 import re
 import shutil
 from dataclasses import replace
+from itertools import takewhile
 from pathlib import Path
 
 import pytest
@@ -14,7 +16,7 @@ from confman_tui.ab.result import ExperimentResult
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.commands.results_only import load
 from confman_tui.core import errors
-from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, ExitReason, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.measurement.failure_causes import Cause
@@ -23,7 +25,12 @@ from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.first_line import first_line
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.page import Badge, Headline, ResultPage
+from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.tables.terminal import Terminal, cell_width
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.disruptions import Outage
@@ -32,6 +39,7 @@ from confman_tui.results.verdict import label_of, verdict_of
 from confman_tui.storage.runs.run_data import RunData, load_run_data, load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.screens.result_dialog import head_block
 from tests.support import result_samples as samples
 from tests.support.kept_runs import kept
 from tests.support.pages import dashboard_line, page_of, read_back, unwrapped
@@ -163,6 +171,71 @@ def test_all_renderers_agree_on_a_generated_result(name):
         is_error_message = warning.kind in ("aborted", "verdict")  # which says by itself what to do
         assert warning.cause
         assert warning.advice or is_error_message
+
+
+def first_lines(page):
+    """Return, by renderer, the text of the first line."""
+    markdown = html.unescape(render_markdown([page]).splitlines()[0].removeprefix("## ").replace("**", ""))
+    verdicts = re.search(r'<p class="verdicts">(.*?)</p>', render_html([page]))[1]
+    return {
+        "pipe": render_text([page]).splitlines()[0],
+        "terminal": render_text([page], Terminal(200)).splitlines()[0],
+        "dialog": head_block(page)(200, LOOK)[0].plain,
+        "markdown": markdown,
+        "html": html.unescape(re.sub("<.*?>", "", verdicts)),
+    }
+
+
+def assert_begins_with_one_line(page):
+    first_word = page.head.badge.state.split()[0]
+    for renderer, line in first_lines(page).items():
+        assert cell_width(line) <= 80, (renderer, line)
+        assert re.match(rf"\W*{re.escape(first_word)}", line), (renderer, line)
+
+    beginning = brief_text([page], "--verbose", Terminal(80)).partition("\n\n")[0]
+    assert page.head.badge.text in unwrapped(beginning)
+    assert page.head.subject in unwrapped(beginning)
+
+
+def assert_keeps_the_order(page):
+    """The numbers have p50 and precede each failure and warning, and those precede at most three notes."""
+    lines = brief_text([page], "--verbose", Terminal(80)).splitlines()
+    marks = "".join(line[0] for line in lines[1 + len(page.file_problems) :] if line[:2] in ("✗ ", "? ", "▲ ", "· "))
+    assert re.fullmatch(r"[✗?▲]*·{0,3}", marks), lines
+    if any(tile.name == "p99" and tile.phrase for tile in page.head.tiles):
+        numbers = takewhile(lambda line: line[:2] not in ("✗ ", "? ", "▲ ", "· "), lines[1 + len(page.file_problems) :])
+        assert any("p50" in line for line in numbers), lines
+
+
+@pytest.mark.parametrize("name", GENERATED)
+def test_a_generated_result_begins_with_one_line_and_keeps_the_order(name):
+    assert_begins_with_one_line(generated_page(name))
+    assert_keeps_the_order(generated_page(name))
+
+
+@pytest.mark.heavy
+def test_what_the_releases_saved_begins_with_one_line_and_keeps_the_order(stored_pages):
+    for page in stored_pages.values():
+        assert_begins_with_one_line(page)
+        assert_keeps_the_order(page)
+
+
+@pytest.mark.parametrize("code", [0, EXIT_DATA_LOSS, EXIT_INCONCLUSIVE])
+def test_every_reason_of_every_verdict_fits_the_first_line_of_a_suite(code):
+    for reason in filter(None, Reason):
+        run = replace(GOOD, troubles=(ExitReason(code, "something happened", reason),))
+        page = scenarios_page([replace(run, name=f"write-stress-{users}u") for users in (1, 10, 100)])
+        fitted = first_line(page.head)
+        assert fitted.below == ""
+        assert label_of(reason) in fitted.verdict
+        assert len(f"✗ {fitted.verdict} · {fitted.beside}".removesuffix(" · ")) <= 80
+
+
+@pytest.mark.parametrize("separator", [" ", ", ", "; "])
+def test_a_reason_that_no_line_can_hold_goes_on_below(separator):
+    reason = separator.join(f"node-{number}" for number in range(30))
+    head = Headline(Badge("✗", "failed", "bad", reason), "3 of 3 rounds checked")
+    assert_begins_with_one_line(ResultPage("drill", head))
 
 
 def test_a_search_that_the_generator_ended_warns_of_that_and_not_of_the_rate_that_passed():

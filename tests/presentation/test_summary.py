@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
@@ -14,10 +15,16 @@ from confman_tui.faults.statements import DownAgain
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import UnreadNode, Verification
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound
-from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
-from confman_tui.presentation.renderers.plain_text import head_lines
+from confman_tui.presentation.building.session_page import session_page
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.page import NoteWeight, Remark
+from confman_tui.presentation.printed_summary import MAX_LINES, brief_text, session_text
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.renderers.plain_text import head_lines, render_text
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
+from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.model import Change, DrillResult, DrillRound, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
@@ -299,9 +306,93 @@ def test_a_healthy_run_has_verdict_table_checks_and_files():
     assert lines[8:] == [
         "no write downtime · client stall 0.05 s · 0 of 6,600 acknowledged writes lost",
         "",
-        "· think time caps write-1u and write-10u",
+        "· think time caps req/s in write-1u and write-10u",
         "files in results/ · demo cluster without fsync · details: --verbose",
     ]
+
+
+FOLDER = "results/runs/2027-01-04T12.51.34-write-10u-small"
+BUSY_MACHINE = GeneratorUse(
+    {"machine_cpu": MeanAndMax(0.99, 1.0), "program_cpu": MeanAndMax(0.3, 2.0)},
+    {},
+    {NODES[0]: MeanAndMax(0.3, 2.0)},
+    1.4,
+)
+
+
+@pytest.mark.parametrize("summary", ["pipe", "terminal", "dashboard"])
+def test_a_default_suite_that_passes_fits_15_lines_of_80_columns(summary):
+    timings = (result_samples.node_metrics(NODES[0], 400.0, fsync_ms=2.0, append_ms=3.0),)
+    results = [
+        replace(run, files=(f"{FOLDER}/stats.csv",), node_metrics=timings, generator=BUSY_MACHINE) for run in suite()
+    ]
+    texts = {
+        "pipe": in_pipe(*results, verbose=False),
+        "terminal": shown(*results, width=80),
+        "dashboard": session_text(session_page(CommandResult(tuple(results))), f"runs show {FOLDER}", Terminal(80)),
+    }
+    lines = texts[summary].splitlines()
+    assert "passed" in lines[0]
+    assert "warnings" not in lines[0]
+    assert summary == "dashboard" or texts[summary].count("\n· ") >= 2
+    assert len(lines) <= 15, texts[summary]
+    assert summary == "pipe" or max(map(len, lines)) <= 80
+
+
+def killed_run(**changes):
+    """A kill of the demo cluster's leader, with stale reads, on a busy machine."""
+    stale = ReadsVerdict(reads=900, stale=6, linearizable=False, enough=True, promised=False, promise="it is known")
+    return result(
+        outcome=outcome(client_stall_s=1.7, stalled_users=10),
+        faults=(RunFault(FaultKind.KILL, NODES[0], 5, "you"),),
+        returns=(node_return(),),
+        node_names={node: f"node-{number}" for number, node in enumerate(NODES, 1)},
+        files=(f"{FOLDER}/stats.csv",),
+        longest_failure_s=7.0,
+        fsync=False,
+        reads_verdict=stale,
+        generator_bound=BOUND,
+        **changes,
+    )
+
+
+def test_a_run_with_a_kill_and_two_warnings_fits_24_lines_of_80_columns():
+    text = shown(killed_run(), width=80)
+    assert len(text.splitlines()) <= 24, text
+    assert max(map(len, text.splitlines())) <= 80
+    assert all(words in text for words in ("\n▲ 6 of 900 reads stale", "\n▲ load generator", "node-2 elected"))
+
+
+def test_the_proof_of_a_warning_is_folded_and_that_of_a_failure_is_not():
+    revoked = Finding("leases", FindingStatus.FAILED, "3 revoked", evidence=Evidence(("lease 7 was renewed",)))
+    page = page_of(killed_run(findings=(revoked,)))
+    proofs = ("returned an overwritten value", "the load thread used 97")
+    open_html = re.sub(r"<details.*?</details>", "", render_html([page]), flags=re.DOTALL)
+    open_markdown = render_markdown([page]).partition("<details>")[0]
+    for text in (brief_text([page], "--verbose", None), open_html, open_markdown):
+        assert "lease 7 was renewed" in text
+        assert not any(proof in unwrapped(text) for proof in proofs)
+    for text in (render_text([page]), render_html([page]), render_markdown([page])):
+        assert all(proof in unwrapped(text) for proof in proofs)
+
+
+def notes_of(*weights):
+    notes = tuple(Remark("note", "note", f"note {number}", weight=weight) for number, weight in enumerate(weights))
+    return replace(page_of(result()), notes=notes).folded("enter")
+
+
+def test_the_three_weightiest_notes_stay():
+    page = notes_of(NoteWeight.BACKGROUND, *[NoteWeight.OBSERVATION] * 3, NoteWeight.QUALIFIER)
+    assert [note.cause for note in page.notes] == ["note 4", "note 1", "note 2"]
+    assert page.folded_hint == "2 more notes: enter"
+
+
+def test_a_note_that_qualifies_a_number_is_never_dropped():
+    assert len(notes_of(NoteWeight.OBSERVATION, *[NoteWeight.QUALIFIER] * 4).notes) == 4
+    unserved = tuple(NodeAvailability(node, 4.3, 1, Basis.POLLS) for node in NODES)
+    text = shown(result(availability=unserved, verification=None, longest_failure_s=7.0))
+    assert all(words in text for words in ("writes not verified", "12 more waited", "think time caps"))
+    assert "did not respond" not in text
 
 
 def test_it_stays_within_16_lines_if_the_generator_limits_every_scenario():

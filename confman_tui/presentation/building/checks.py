@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import reasons_text
@@ -32,7 +33,7 @@ from confman_tui.wording.of_writes import read_back_note
 
 def shown_finding(finding: Finding, results: Sequence[AnyResult], names: NodeNames) -> Finding:
     """Return a finding of these results with the text and evidence that people see."""
-    runs = [run for result in results for run in runs_in(result)]
+    runs = list(chain.from_iterable(map(runs_in, results)))
     summary = _summary_for_people(finding, results, runs, names)
     if len(runs) == 1 and len(runs[0].repeats) < 2:  # early versions saved no origin
         finding = finding.with_axis_origin(first_request_at(runs[0]))
@@ -42,7 +43,7 @@ def shown_finding(finding: Finding, results: Sequence[AnyResult], names: NodeNam
 def _summary_for_people(
     finding: Finding, results: Sequence[AnyResult], runs: Sequence[ScenarioResult], names: NodeNames
 ) -> str:
-    measured = [run for result in results for run in measured_runs(result)]
+    measured = list(chain.from_iterable(map(measured_runs, results)))
     verification = merge_verifications(run.verification for run in measured)
     if finding.check == DOWNTIME and finding.status is FindingStatus.WARNING and results:
         return _downtime_text(runs, verification)
@@ -81,16 +82,19 @@ def durability_text(v: Verification, names: NodeNames, results: Sequence[Scenari
     note = read_back_note(v, names)
     if v.failed:
         return "; ".join(filter(None, (violations_text(v, names), note)))
-    nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
+    from_nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
     if v.inconclusive:
-        read = f"{v.checked:,} read back{nodes}" if v.checked else "nothing was read back"
-        return f"acknowledged writes could not be checked: {f'{note} ({read})' if note else read}"
+        progress = f"{v.checked:,} read back{from_nodes}" if v.checked else "nothing was read back"
+        why = f"{note} ({progress})" if note else progress
+        return f"acknowledged writes could not be checked: {why}"
     if not v.conclusive:
         return ""
-    load, _ = split_acknowledged(v, results)
+    of_load, _ = split_acknowledged(v, results)
     # the page of a result has the other writes in a table
-    checked = counted(load, "acknowledged write") if load and results else acknowledged_text(v, results)
-    counts = f"0 lost of {checked}{nodes and f', read back{nodes}'}"
+    checked = counted(of_load, "acknowledged write") if of_load and results else acknowledged_text(v, results)
+    counts = f"0 lost of {checked}"
+    if from_nodes:
+        counts += f", read back{from_nodes}"
     return "; ".join([*_read_back_problems(v, names), counts])
 
 
@@ -108,32 +112,33 @@ def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:
 
 def _downtime_text(results: Sequence[ScenarioResult], verification: Verification | None) -> str:
     """Return what the tile of write downtime leaves out: the total of outages, their parts, and advice."""
-    outages = [outage for result in results for outage in result.outages]
-    reasons = [outage.reason for outage in outages]
+    outages = list(chain.from_iterable(result.outages for result in results))
     parts = parts_of_all(outages)
-    cause = cause_in_place_of_advice(outages)
-    if (
-        len(outages) < 2
-        and len(parts) < 2
-        and not any(outage.main_reason and outage.main_reason.advice for outage in outages)
-    ):
+    has_advice = any(outage.main_reason and outage.main_reason.advice for outage in outages)
+    if len(outages) < 2 and len(parts) < 2 and not has_advice:
         return ""
+
     seconds = sum(outage.seconds for outage in outages)
     margin = sum(outage.uncertainty_s for outage in outages)
-    text = format_number(duration(seconds, margin, unfinished=any(outage.is_lower_bound for outage in outages)))
+    total = format_number(duration(seconds, margin, unfinished=any(outage.is_lower_bound for outage in outages)))
     if len(outages) > 1:
-        events = len(downtime_events(outages))
-        text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"
-    return ": ".join(filter(None, (text, reasons_text(reasons, verification, parts, cause))))
+        event_count = len(downtime_events(outages))
+        events = "one run of slow acknowledgements" if event_count == 1 else f"{event_count:,} outages"
+        total += f" in total, in {events}"
+    reasons = [outage.reason for outage in outages]
+    why = reasons_text(reasons, verification, parts, cause_in_place_of_advice(outages))
+    return ": ".join(filter(None, (total, why)))
 
 
 def evidence_beside_example(finding: Finding) -> Evidence:
     """Return what the evidence adds to the example: the times of the other keys, and whose values were read."""
     if finding.example is None:
         return finding.evidence
-    counts = (finding.metrics.get(name) for name in ("lost", "diverged", "phantom"))
-    has_other_keys = finding.check == DURABILITY and sum(count for count in counts if isinstance(count, int)) > 1
-    return Evidence(finding.evidence.notes) if has_other_keys or finding.check == VALUES else Evidence()
+    counts = [finding.metrics.get(name) for name in ("lost", "diverged", "phantom")]
+    broken_keys = sum(count for count in counts if isinstance(count, int))
+    if finding.check == VALUES or (finding.check == DURABILITY and broken_keys > 1):
+        return Evidence(finding.evidence.notes)
+    return Evidence()
 
 
 def named_evidence(evidence: Evidence, names: NodeNames) -> Evidence:

@@ -18,7 +18,7 @@ from confman_tui.presentation.tables.comparison_overview import TONES, overview_
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.answer import factor_text, overall_answer
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
-from confman_tui.results.comparison.model import MetricComparison, RunComparison, UncomparedRows
+from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, UncomparedRows
 from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
@@ -32,6 +32,8 @@ _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.LOAD: "load or measurement",
     DifferenceKind.MINOR: "minor",
 }
+_CLEAR_VERDICTS = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER, words.MIXED_ANSWER)
+_POINTER_TO_EXPERIMENT = "X or ab measures small changes"
 _NOTES_TITLE = "Notes"
 GLYPH_BY_TONE: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
 
@@ -95,7 +97,11 @@ def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[st
         tone = "bad"
     elif problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons)):
         tone = "warn"
-    return Headline(Badge(GLYPH_BY_TONE[tone], overall_answer(comparisons, problems), tone))
+    badge = Badge(GLYPH_BY_TONE[tone], overall_answer(comparisons, problems), tone)
+    is_undecided = words.overall_verdict(comparisons) not in _CLEAR_VERDICTS
+    if is_undecided and tone != "bad" and comparison_notes.pointer_to_ab(comparisons):
+        return Headline(badge, answers=(_POINTER_TO_EXPERIMENT,))
+    return Headline(badge)
 
 
 def _is_in_doubt(comparison: RunComparison) -> bool:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import plural_s
-from confman_tui.presentation.tables.table import Table
+from confman_tui.core.text.numbers import counted
+from confman_tui.presentation.tables.table import NameValueRow, Table
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.monitoring_text import monitoring_requests_text, polling_text
 from confman_tui.results.run_kind import RunKind
@@ -16,6 +16,7 @@ from confman_tui.storage.runs.run_data import RunData
 
 _LOOPBACK_HOSTS = {"127.0.0.1", "localhost", "::1"}
 _CONFMAN = "Confman"
+_MAX_VERSIONS = 20
 
 
 def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
@@ -40,15 +41,17 @@ def _system_name_and_version(data: RunData) -> str:
 
 def cluster_text(data: RunData) -> str:
     """Name the run's system, its version and its nodes in a few words."""
+    system = _system_name_and_version(data)
     nodes = node_urls(data)
-    count = f"{len(nodes)} node{plural_s(len(nodes))}"
-    if (settings := section_of(data.environment, "settings")).get("demo") is True:
-        kind = "launched" if settings.get("launch") else "demo"
-        return f"{_system_name_and_version(data)} {kind} cluster" + (f" of {count}" if nodes else "")
+    settings = section_of(data.environment, "settings")
+    if settings.get("demo") is True:
+        cluster = f"{system} {'launched' if settings.get('launch') else 'demo'} cluster"
+        return f"{cluster} of {counted(len(nodes), 'node')}" if nodes else cluster
     if not nodes:
-        return _system_name_and_version(data)
-    more = f" and {len(nodes) - 1} more node{plural_s(len(nodes) - 1)}" if len(nodes) > 1 else ""
-    return f"{_system_name_and_version(data)} at {node_display_name(nodes[0])}{more}"
+        return system
+    first, *others = nodes
+    more = f" and {counted(len(others), 'more node')}" if others else ""
+    return f"{system} at {node_display_name(first)}{more}"
 
 
 def setup_tables(data: RunData) -> list[Table]:
@@ -56,34 +59,53 @@ def setup_tables(data: RunData) -> list[Table]:
 
 
 def _settings_table(data: RunData) -> Table:
+    """A saved file may hold any type anywhere, so each value is checked. The table drops rows without a value."""
     settings = section_of(data.environment, "settings")
     cluster = section_of(data.environment, "cluster")
-    timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
-    use = data.result.watch if data.result is not None else None
     names = NodeNames(data.result.node_names) if data.result is not None else data.run_timeline.node_names
+    variables = settings.get("launch_env")
     return Table.of_pairs(
         "Settings",
         ("system", cluster.get("system")),
         ("nodes", ", ".join(_name_and_address(node, names) for node in node_urls(data))),
         ("tier", data.result and data.result.tier),
         ("launched from", settings.get("launch")),
-        ("variables", isinstance(variables := settings.get("launch_env"), list) and " ".join(map(str, variables))),
+        ("variables", isinstance(variables, list) and " ".join(map(str, variables))),
         ("cluster ID", cluster.get("cluster_id")),
         ("members at the end", _members_text(cluster.get("members"))),
-        (
-            "leader at the end",
-            (led := cluster.get("leader"))
-            and names(str(led)) + (f", term {cluster.get('term')}" if cluster.get("term") is not None else ""),
-        ),
+        ("leader at the end", _leader_text(cluster, names)),
         ("certificates", cluster.get("insecure") is True and "not verified (--insecure)"),
         *((name, settings.get(name)) for name in ("consistency", "writes", "verify", "workers", "expect_workers")),
-        ("election timeout", isinstance(timeouts, list | tuple) and f"{'–'.join(map(str, timeouts))} ms"),
-        ("heartbeat interval", timeouts and (heartbeat := settings.get("demo_heartbeat_ms")) and f"{heartbeat} ms"),
-        ("added round-trip time", timeouts and (rtt := settings.get("demo_rtt_ms")) and f"{rtt} ms"),
-        ("watch", use and polling_text(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
-        ("monitoring added", use and monitoring_requests_text(use.polls, use.probe_writes, use.scrapes)),
+        *_demo_timer_rows(settings),
+        *_monitoring_rows(data),
         ("run", data.id),
     )
+
+
+def _leader_text(cluster: Mapping[str, Any], names: NodeNames) -> str:
+    if not (leader := cluster.get("leader")):
+        return ""
+    term = cluster.get("term")
+    return names(str(leader)) if term is None else f"{names(str(leader))}, term {term}"
+
+
+def _demo_timer_rows(settings: Mapping[str, Any]) -> Iterator[NameValueRow]:
+    timeouts_ms = settings.get("demo_election_timeout_ms")
+    if settings.get("demo") is not True or not timeouts_ms:
+        return
+    if isinstance(timeouts_ms, list | tuple):
+        yield "election timeout", f"{'–'.join(map(str, timeouts_ms))} ms"
+    if heartbeat_ms := settings.get("demo_heartbeat_ms"):
+        yield "heartbeat interval", f"{heartbeat_ms} ms"
+    if round_trip_ms := settings.get("demo_rtt_ms"):
+        yield "added round-trip time", f"{round_trip_ms} ms"
+
+
+def _monitoring_rows(data: RunData) -> Iterator[NameValueRow]:
+    if data.result is None or (use := data.result.watch) is None:
+        return
+    yield "watch", polling_text(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)
+    yield "monitoring added", monitoring_requests_text(use.polls, use.probe_writes, use.scrapes)
 
 
 def _name_and_address(node: str, names: NodeNames) -> str:
@@ -91,25 +113,30 @@ def _name_and_address(node: str, names: NodeNames) -> str:
 
 
 def _members_text(members: object) -> str:
-    return ", ".join(
-        f"{member.get('name')} ({'voter' if member.get('voter') else 'learner'}"
-        f"{'' if member.get('endpoint') else ', not observed'})"
-        for member in (members if isinstance(members, list) else ())
-        if isinstance(member, Mapping)
-    )
+    texts = []
+    for member in members if isinstance(members, list) else ():
+        if isinstance(member, Mapping):
+            role = "voter" if member.get("voter") else "learner"
+            doubt = "" if member.get("endpoint") else ", not observed"
+            texts.append(f"{member.get('name')} ({role}{doubt})")
+    return ", ".join(texts)
 
 
 def _machine_table(data: RunData) -> Table:
     machine = section_of(data.environment, "machine")
-    versions = section_of(data.environment, "versions")
-    cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
+    cores = machine.get("cpu_count")
+    usable_cores = machine.get("cpu_usable")
+    memory_bytes = machine.get("memory_bytes")
+    is_memory_plausible = isinstance(memory_bytes, int | float) and 0 < memory_bytes < 1e18
+    system = [str(machine[name]) for name in ("system", "kernel", "architecture") if machine.get(name)]
+    versions = list(section_of(data.environment, "versions").items())[:_MAX_VERSIONS]
     return Table.of_pairs(
         "Machine and versions",
         ("processor", machine.get("cpu_model")),
-        ("cores", cores if usable in (None, cores) else f"{usable} of {cores} usable"),
-        ("memory", isinstance(memory, int | float) and 0 < memory < 1e18 and f"{memory / 2**30:.1f} GiB"),
-        ("system", " ".join(str(machine[name]) for name in ("system", "kernel", "architecture") if machine.get(name))),
-        *(pair for pair in list(versions.items())[:20] if pair[0] != "platform"),
+        ("cores", cores if usable_cores in (None, cores) else f"{usable_cores} of {cores} usable"),
+        ("memory", is_memory_plausible and f"{machine['memory_bytes'] / 2**30:.1f} GiB"),
+        ("system", " ".join(system)),
+        *((name, version) for name, version in versions if name != "platform"),
     )
 
 

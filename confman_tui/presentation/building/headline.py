@@ -196,7 +196,7 @@ def series_headline(series: RunSeries) -> Headline:
         return _led_by_stop(_capacity_headline(series, series.capacity), series)
     verdict = verdict_of(series)
     shape = series_headline_metrics(series)
-    tiles = _with_failures_in_table(impact_tiles(series.results)) if series.results else []
+    tiles = impact_tiles(series.results) if series.results else []
     head = Headline(
         badge_of(verdict),
         subject_of(verdict, "; ".join(_texts_of(shape))),
@@ -266,19 +266,24 @@ def _affected_clients(tiles: Sequence[Tile]) -> bool:
 
 
 def _operation_counts(result: ScenarioResult) -> Iterator[Phrase]:
+    scope = " in one run" if len(result.repeats) > 1 else ""
     for finding in runs_in(result)[-1].findings:
-        labels = _COUNT_LABELS_BY_CHECK.get(finding.check, {})
-        counts = ((finding.metrics.get(name), label) for name, label in labels.items())
-        if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
-            scope = " in one run" if len(result.repeats) > 1 else ""
-            yield Phrase(Topic.THROUGHPUT, ", ".join(parts) + scope, parts[0])
+        texts = []
+        for metric, label in _COUNT_LABELS_BY_CHECK.get(finding.check, {}).items():
+            if isinstance(count := finding.metrics.get(metric), int):
+                texts.append(f"{count:,} {label}")
+        if texts:
+            yield Phrase(Topic.THROUGHPUT, ", ".join(texts) + scope, texts[0])
 
 
 def _election_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
-    elections = [election for result in results for election in result.elections if not election.stalled]
-    if counts := Counter(map(_election_cause_text, elections)):
-        causes = ", ".join((f"{count} " if len(counts) > 1 else "") + cause for cause, count in counts.items())
-        yield Phrase.with_detail(Topic.ELECTIONS, counted(len(elections), "election"), f" ({causes})")
+    counts = Counter[str]()
+    for result in results:
+        counts.update(_election_cause_text(election) for election in result.elections if not election.stalled)
+    if not counts:
+        return
+    causes = list(counts) if len(counts) == 1 else [f"{count} {cause}" for cause, count in counts.items()]
+    yield Phrase.with_detail(Topic.ELECTIONS, counted(counts.total(), "election"), f" ({', '.join(causes)})")
 
 
 def _election_cause_text(election: Election) -> str:
@@ -292,16 +297,12 @@ def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[P
     """Yield the failed checks that neither the verdict's main reason nor a tile names, and that follow from none."""
     consequences = [reason.finding.check for reason in verdict.reasons if reason.cause is not None]
     for finding in findings_of(*results):
-        is_main = bool(finding.brief) and finding.brief == verdict.main_reason
+        is_main_reason = bool(finding.brief) and finding.brief == verdict.main_reason
         if finding.check == READS and (reads := first_non_linearizable_reads(*results)) is not None:
-            if reads.promised is not None or not is_main:
+            if reads.promised is not None or not is_main_reason:
                 suffix = _PROMISE_SUFFIXES[reads.promised]
                 yield Phrase.with_detail(Topic.LINEARIZABILITY, "reads not linearizable", suffix)
-        elif (
-            finding.exit_code
-            and finding.brief
-            and finding.check != DURABILITY
-            and not is_main
-            and finding.check not in consequences
-        ):
+            continue
+        is_said_elsewhere = is_main_reason or finding.check in (DURABILITY, *consequences)
+        if finding.exit_code and finding.brief and not is_said_elsewhere:
             yield Phrase(Topic.LOST_WRITES if finding.check == COUNTERS else Topic.OTHER, label_of(finding.brief))

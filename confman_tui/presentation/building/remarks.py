@@ -96,12 +96,17 @@ def _severity_rank(status: Status) -> int:
 def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
     """Merge the remarks of several runs that have the same label, if one is a warning. Failures have no label."""
     for remark in remarks:
-        alike = [other for other in remarks if other.label and other.label == remark.label and other.where]
+        if not (remark.label and remark.where):
+            yield remark
+            continue
+        alike = [other for other in remarks if other.label == remark.label and other.where]
         warnings = [other for other in alike if other.status == "warning"]
-        if not (remark.where and warnings and len({other.where for other in alike}) > 1):
+        notes = [other for other in alike if other.status == "note"]
+        places = {other.where for other in alike}
+        if not warnings or len(places) == 1:
             yield remark
         elif remark is warnings[0]:
-            yield _shared_warning(warnings, [other for other in alike if other.status == "note"])
+            yield _shared_warning(warnings, notes)
 
 
 def _shared_warning(warnings: Sequence[Remark], notes: Sequence[Remark]) -> Remark:
@@ -229,7 +234,8 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
 
 def pace_remarks(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> Iterator[Remark]:
     """Yield a note if think time or a fixed rate has set a throughput. The capacity search takes a single scenario."""
-    if text := pace_text(results, labels or [result.name for result in results]):
+    labels = labels or [result.name for result in results]
+    if text := pace_text(results, labels):
         advice = limit_advice(f"`{PROGRAM} {CAPACITY}`") if len(results) == 1 else ""
         yield Remark(THINK_TIME, "note", text, advice)
 

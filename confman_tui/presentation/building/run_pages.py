@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 from typing import Any, TypedDict
 
@@ -12,6 +13,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, Bottleneck, Reason
 from confman_tui.core.text.numbers import name_list, plural_s
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.core.tiers import DEFAULT_TIER
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import FindingStatus
 from confman_tui.measurement.bottleneck import REMEDIES
 from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
@@ -25,10 +27,10 @@ from confman_tui.presentation.building.remarks import (
     remarks_of,
     run_notes,
 )
-from confman_tui.presentation.building.tiles import split_acknowledged
+from confman_tui.presentation.building.tiles import impact_tiles, split_acknowledged
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
-from confman_tui.presentation.page import NoteWeight, Remark, ResultPage, Section, Table
+from confman_tui.presentation.page import NO_TABLE, NoteWeight, Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
 from confman_tui.presentation.tables.node_work import node_timings_note, snapshots_table
 from confman_tui.presentation.tables.reply_table import result_failures_table
@@ -38,70 +40,93 @@ from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
+from confman_tui.results.pacing import THINK_TIME
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text, think_time_text
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
 from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
-from confman_tui.results.tree import runs_in
+from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 from confman_tui.wording.of_repeats import repeat_notes
 
-_BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
+_BRIEF_EVENTS = 8
+_BRIEF_THRESHOLDS = 4
 
 
 def names_of(results: Iterable[ScenarioResult]) -> NodeNames:
-    return NodeNames({node: name for result in results for node, name in result.node_names.items()})
+    name_by_url: dict[str, str] = {}
+    for result in results:
+        name_by_url.update(result.node_names)
+    return NodeNames(name_by_url)
 
 
 def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> ResultPage:
     """Build the page of one scenario or several. ``labels`` replace their names."""
-    names = names_of(results)
     labels = labels or [result.name for result in results]
-    several = len(results) > 1
-    most_writing = max(results, key=lambda result: result.outcome.writes_ok)
+    if len(results) == 1:
+        return _scenario_page(results[0], labels[0])
+    return _suite_page(results, labels)
+
+
+def _scenario_page(result: ScenarioResult, label: str) -> ResultPage:
+    names = names_of([result])
+    remarks = _scenario_remarks(result, names, several=False)
+    remarks += pace_remarks([result])
+    remarks += node_timing_remarks(result)
+    row = replace(_scenarios_section([result], [label]), may_be_cut=True, below_tiles=breakdown_table(result, label))
+    sections = [
+        row,
+        _spread_section(result),
+        _thresholds_section([("", threshold) for threshold in result.thresholds]),
+        elections_section(result.elections, names),
+        *_run_sections(result, names),
+    ]
+    return ResultPage(
+        label,
+        scenarios_headline([result]),
+        **_shared_fields(remarks, sections, [result], measurement_notes([result], names)),
+        **_repeat_fields([result]),
+        events=events_section(_timed_incidents(result, names)),
+        graphs=latency_graphs(result.outcome),
+    )
+
+
+def _suite_page(results: Sequence[ScenarioResult], labels: Sequence[str]) -> ResultPage:
+    names = names_of(results)
+    labelled = list(zip(labels, results, strict=True))
     remarks: list[Remark] = []
-    for label, result in zip(labels, results, strict=True):
-        own = [
-            *_scenario_remarks(result, names, several=several),
-            *(node_timing_remarks(result) if result is most_writing else ()),
-        ]
-        remarks += of_run(label, own) if several else own
-    remarks += pace_remarks(results, labels)
-    remarks += _passed_checks(results, names) if several else []
     events: list[tuple[str, Incident]] = []
     thresholds: list[tuple[str, ThresholdOutcome]] = []
-    for label, result in zip(labels, results, strict=True):
-        prefix = f"{label}, " if several else ""
-        for incident in _incidents_with_violations(result, names):
-            events.append((prefix + time_in_run_text(result, incident.at), incident))
-        thresholds += [(label if several else "", threshold) for threshold in result.thresholds]
+    for label, result in labelled:
+        remarks += of_run(label, _scenario_remarks(result, names, several=True))
+        events += [(f"{label}, {at}", incident) for at, incident in _timed_incidents(result, names)]
+        thresholds += [(label, threshold) for threshold in result.thresholds]
+    remarks += pace_remarks(results, labels)
+    # the nodes' timings are of writes; those of the other scenarios are among the caveats
+    label, most_writing = max(labelled, key=lambda pair: pair[1].outcome.writes_ok)
+    remarks += of_run(label, node_timing_remarks(most_writing))
+    remarks += _passed_checks(results, names)
     sections = [
         _scenarios_section(results, labels),
         *map(_spread_section, results),
         _thresholds_section(thresholds),
+        *_reply_sections(labelled, names),
+        Section(_verification_table(results, names)),
     ]
-    if several:
-        sections += _reply_sections(zip(labels, results, strict=True), names)
-        sections.append(Section(_verification_table(results, names)))
-    else:
-        sections.append(elections_section(results[0].elections, names))
-        sections += _run_sections(results[0], names)
+    _, _, failed, _ = impact_tiles(results)
+    totals = [] if failed.phrase is None else [f"in all: {failed.phrase.text}"]
     return ResultPage(
         ", ".join(labels),
         scenarios_headline(results, labels=labels),
-        **_shared_fields(remarks, sections, results, measurement_notes(results, names)),
+        **_shared_fields(remarks, sections, results, [*totals, *measurement_notes(results, names)]),
         **_repeat_fields(results),
         events=events_section(events),
-        graphs=() if several else latency_graphs(results[0].outcome),
     )
 
 
 def _scenarios_section(results: Sequence[ScenarioResult], labels: Sequence[str]) -> Section:
-    section = Section.main(scenarios_table(results, labels), scenarios_table(results, labels, brief=True))
-    if len(results) > 1:
-        return section
-    return replace(section, may_be_cut=True, below_tiles=breakdown_table(results[0], labels[0]))
+    return Section.main(scenarios_table(results, labels), scenarios_table(results, labels, brief=True))
 
 
 def _spread_section(result: ScenarioResult) -> Section:
@@ -111,45 +136,54 @@ def _spread_section(result: ScenarioResult) -> Section:
 
 
 def drill_page(drill: DrillResult) -> ResultPage:
-    load = drill.load
     loads = runs_in(drill)
-    measured = drill.measured
     names = names_of(loads)
     remarks = remarks_of(verdict_of(drill).reasons, findings_of(drill), RemarkContext(names, loads, [drill]))
+    events: list[tuple[str, Incident]] = []
+    caveats = _unserved_reads_texts(drill, names)
+    for load in loads:
+        remarks += run_notes(replace(load, availability=()), names)
+        events += _timed_incidents(load, names)
+        caveats += filter(None, [node_timings_note(load)])
     remarks += pace_remarks(loads)
-    remarks += run_notes(replace(load, availability=()), names) if load is not None else ()
-    # a node that the drill shut down is expected to be out of service
-    ended_by_us = {round_.fault.node for round_ in drill.rounds if round_.fault and round_.fault.kind.ends_process}
-    unserved = result_notes.read_outage_texts(
-        [served for served in measured.availability if served.node not in ended_by_us], False, names
-    )
-    thresholds = measured.thresholds or (load.thresholds if load is not None else ())
-    sections = [
-        Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
-        _thresholds_section([("", threshold) for threshold in thresholds]),
-    ]
-    if load is None:
-        sections.append(Section(run_tables.verification_table(measured.verification, names)))
-    else:
-        sections.append(_elections_outside_rounds(load, drill, names))
-        sections += _run_sections(replace(load, verification=measured.verification), names)
-    events = [
-        (time_in_run_text(run, incident.at), incident)
-        for run in loads
-        for incident in _incidents_with_violations(run, names)
-    ]
-    timings = filter(None, map(node_timings_note, loads))
-    happened = events_section(events)
+    caveats += measurement_notes(loads, names)
+
+    # a brief page tells what happened by its rounds, unless a violation needs its place among the events
     is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
-    sections.insert(0, rounds_section(drill.rounds, names, explained=not is_violated))
+    happened = events_section(events)
+    sections = [rounds_section(drill.rounds, names, explained=not is_violated), *_drill_sections(drill, names)]
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
-        **_shared_fields(remarks, sections, loads, [*unserved, *timings, *measurement_notes(loads, names)]),
+        **_shared_fields(remarks, sections, loads, caveats),
         **_repeat_fields([drill]),
         events=happened if is_violated else Section(happened.table),
-        graphs=latency_graphs(load.outcome) if load is not None else (),
+        graphs=() if drill.load is None else latency_graphs(drill.load.outcome),
     )
+
+
+def _unserved_reads_texts(drill: DrillResult, names: NodeNames) -> list[str]:
+    """Name the nodes that were out of service, apart from those that the drill shut down."""
+    shut_down = {round_.fault.node for round_ in drill.rounds if round_.fault and round_.fault.kind.ends_process}
+    others = [served for served in drill.measured.availability if served.node not in shut_down]
+    return result_notes.read_outage_texts(others, load_reads=False, name_of=names)
+
+
+def _drill_sections(drill: DrillResult, names: NodeNames) -> list[Section]:
+    """Return what follows the rounds."""
+    load = drill.load
+    measured = drill.measured
+    thresholds = measured.thresholds or (load.thresholds if load is not None else ())
+    recoveries = drill_table.recovery_table(drill.rounds, names, only_notable=False)
+    notable_recoveries = drill_table.recovery_table(drill.rounds, names, only_notable=True)
+    sections = [
+        Section.main(recoveries, notable_recoveries),
+        _thresholds_section([("", threshold) for threshold in thresholds]),
+    ]
+    if load is None:
+        return [*sections, Section(run_tables.verification_table(measured.verification, names))]
+    sections.append(_elections_outside_rounds(load, drill, names))
+    return sections + _run_sections(replace(load, verification=measured.verification), names)
 
 
 def _elections_outside_rounds(load: ScenarioResult, drill: DrillResult, names: NodeNames) -> Section:
@@ -160,32 +194,25 @@ def _elections_outside_rounds(load: ScenarioResult, drill: DrillResult, names: N
 
 def series_page(series: RunSeries) -> ResultPage:
     names = names_of(series.results)
-    capacity = series.capacity
-    own = [reason for reason in verdict_of(series).reasons if not reason.part]
-    remarks = remarks_of(own, (), RemarkContext(names))
-    if capacity is not None:
-        remarks = list(_with_bottlenecks(remarks, capacity))
-    thresholds: list[tuple[str, ThresholdOutcome]] = []
     steps: list[tuple[str, ScenarioResult]] = []
     for point in series.points:
-        for result in point.results:
-            where = f"{result.name} at {step_value_text(series.kind, point.value)}"
-            steps.append((where, result))
-            if capacity is None:
-                remarks += of_run(where, _scenario_remarks(result, names, several=True))
-                thresholds += [(where, threshold) for threshold in result.thresholds]
-            else:  # a search is meant to overload the cluster, so what follows from that is left out
-                reasons = list(reasons_of_part(series, result, ""))
-                remarks += of_run(where, remarks_of(reasons, (), RemarkContext(names, [result], [result])))
+        value = step_value_text(series.kind, point.value)
+        steps += [(f"{result.name} at {value}", result) for result in point.results]
+
+    own_reasons = [reason for reason in verdict_of(series).reasons if not reason.part]
+    remarks = remarks_of(own_reasons, (), RemarkContext(names))
+    thresholds: list[tuple[str, ThresholdOutcome]] = []
+    elections: list[tuple[str, Election]] = []
+    if series.capacity is not None:
+        remarks = list(_with_bottlenecks(remarks, series.capacity))
+    for where, result in steps:
+        remarks += of_run(where, _step_remarks(series, result, names))
+        elections += [(where, election) for election in result.elections]
+        if series.capacity is None:  # a trial's row says whether it kept the limit
+            thresholds += [(where, threshold) for threshold in result.thresholds]
     remarks += _passed_checks(series.results, names)
-    remarks += [
-        Remark("knee", "note", text, weight=NoteWeight.OBSERVATION)
-        for text in insignificant_change_lines(series)
-        if capacity is None
-    ]
-    if capped := think_time_text(series):
-        remarks.append(Remark("think time", "note", capped))
-    elections = [(where, election) for where, result in steps for election in result.elections]
+    remarks += _notes_on_curve(series)
+
     sections = [
         *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
         _thresholds_section(thresholds),
@@ -197,37 +224,57 @@ def series_page(series: RunSeries) -> ResultPage:
         one_line(series.title, 120),
         series_headline(series),
         **_shared_fields(remarks, sections, series.results, _series_caveats(series, steps)),
-        **_repeat_fields([series] if series.capacity is not None else series.results),
+        **_repeat_fields(series.results if series.capacity is None else [series]),
         events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
     )
 
 
+def _step_remarks(series: RunSeries, step: ScenarioResult, names: NodeNames) -> list[Remark]:
+    if series.capacity is None:
+        return _scenario_remarks(step, names, several=True)
+    # a search is meant to overload the cluster, so what follows from that is left out
+    return remarks_of(list(reasons_of_part(series, step, "")), (), RemarkContext(names, [step], [step]))
+
+
+def _notes_on_curve(series: RunSeries) -> Iterator[Remark]:
+    if capped := think_time_text(series):
+        yield Remark(THINK_TIME, "note", capped)
+    if series.capacity is None:
+        for text in insignificant_change_lines(series):
+            yield Remark("knee", "note", text, weight=NoteWeight.OBSERVATION)
+
+
 def _with_bottlenecks(remarks: Sequence[Remark], capacity: Capacity) -> Iterator[Remark]:
     """Yield a search's own remarks, and name each limit of this machine once, with the trials that it has affected."""
+    unmentioned = _affected_trials_texts(capacity)
+    limit = capacity.bottleneck
+    for remark in remarks:
+        if limit and remark.kind == limit.label:
+            advice = "remove that limit, and search again"
+            if capacity.is_unreliable:
+                advice = f"search again on {REMEDIES[limit]}"
+            # the reason's own text starts with the rate that was sustained, which the first line has
+            cause = capacity.limit_text + unmentioned.pop(limit, "")
+            yield replace(remark, cause=cause, short_cause="", advice=advice)
+        elif remark.kind == Reason.NO_RATE_SUSTAINED:
+            yield replace(remark, cause=remark.cause + unmentioned.pop(limit, ""))
+        else:
+            yield remark
+    for bottleneck, trials in unmentioned.items():
+        yield Remark(bottleneck.label, "note", bottleneck.label + trials)
+
+
+def _affected_trials_texts(capacity: Capacity) -> dict[Bottleneck, str]:
+    """Return a text such as `` (affects trials 2 and 3)`` for each limit of this machine."""
     numbers: dict[Bottleneck, list[str]] = {}
     for number, trial in enumerate(capacity.trials, 1):
         for bottleneck in trial.local_limits:
             numbers.setdefault(bottleneck, []).append(str(number))
-    affected = {
+    return {
         bottleneck: f" (affects trial{plural_s(len(trials))} {name_list(trials)})"
         for bottleneck, trials in numbers.items()
     }
-    limit = capacity.bottleneck
-    for remark in remarks:
-        if limit and remark.kind == limit.label:
-            advice = (
-                f"search again on {REMEDIES[limit]}"
-                if capacity.is_unreliable
-                else "remove that limit, and search again"
-            )
-            # the reason's own text starts with the rate that was sustained, which the tile has
-            yield replace(remark, cause=capacity.limit_text + affected.pop(limit, ""), advice=advice)
-        elif remark.kind == Reason.NO_RATE_SUSTAINED:
-            yield replace(remark, cause=remark.cause + affected.pop(limit, ""))
-        else:
-            yield remark
-    yield from (Remark(bottleneck.label, "note", bottleneck.label + trials) for bottleneck, trials in affected.items())
 
 
 def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult]]) -> list[str]:
@@ -244,51 +291,71 @@ class _RepeatFields(TypedDict):
 
 def _repeat_fields(results: Iterable[ScenarioResult | DrillResult | RunSeries]) -> _RepeatFields:
     """Return the command of each result that has failed by more than an interruption, and what must be added."""
-    failed: list[ScenarioResult] = []
+    parts: list[AnyResult] = []
     for result in results:
-        for part in runs_in(result) if isinstance(result, ScenarioResult) else [result]:
-            if any(reason.code != EXIT_INTERRUPTED for reason in verdict_of(part).failures):
-                failed += runs_in(part)
-    return {
-        "repeat_commands": tuple(dict.fromkeys(shell_line(run.reproduce) for run in failed if run.reproduce)),
-        "repeat_notes": repeat_notes(need for run in failed for need in run.reproduce_needs),
-    }
+        # each repeat of a scenario has its own command
+        parts += runs_in(result) if isinstance(result, ScenarioResult) else [result]
+    commands = []
+    needs = []
+    for part in parts:
+        if all(reason.code == EXIT_INTERRUPTED for reason in verdict_of(part).failures):
+            continue
+        for run in runs_in(part):
+            if run.reproduce:
+                commands.append(shell_line(run.reproduce))
+            needs += run.reproduce_needs
+    return {"repeat_commands": tuple(dict.fromkeys(commands)), "repeat_notes": repeat_notes(needs)}
 
 
-def _incidents_with_violations(result: ScenarioResult, names: NodeNames) -> list[Incident]:
-    """Return the result's incidents, and the first violation of each failed check, in order."""
+def _timed_incidents(result: ScenarioResult, names: NodeNames) -> list[tuple[str, Incident]]:
+    """Return the result's incidents and the first violation of each failed check, in order, each with its time."""
     incidents = list(incidents_of(result, names))
     for finding in findings_of(result):
         if finding.status is FindingStatus.FAILED and (bar := finding.evidence.first_violation) is not None:
             text = f"first violation ({finding.check}): {bar.label}"
             incidents.append(Incident(bar.start, IncidentKind.VIOLATION, text))
     # a violation that begins with a fault comes after it
-    return sorted(incidents, key=lambda incident: (round(incident.at, 2), incident.kind is IncidentKind.VIOLATION))
+    incidents.sort(key=lambda incident: (round(incident.at, 2), incident.kind is IncidentKind.VIOLATION))
+    return [(time_in_run_text(result, incident.at), incident) for incident in incidents]
 
 
 def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool) -> list[Remark]:
+    """Return a run's remarks. ``several`` runs share the remark on this machine, whose numbers are then caveats."""
     context = RemarkContext(names, runs_in(result), [result])
     remarks = [*remarks_of(verdict_of(result).reasons, findings_of(result), context), *run_notes(result, names)]
-    # several runs share one remark, and have their own numbers among the caveats
+
     if (bound := result.generator_bound) is not None:
         label = bound.bottleneck.label
-        cause = f"{label}, so this is not the cluster's limit" if several else result_notes.generator_limit_note(result)
-        short = label if several else f"{label} for {bound.seconds} s"
+        if several:
+            cause = f"{label}, so this is not the cluster's limit"
+            short = label
+        else:
+            cause = result_notes.generator_limit_note(result)
+            short = f"{label} for {bound.seconds} s"
         return [
             replace(remark, cause=cause, short_cause=short) if remark.kind == label else remark for remark in remarks
         ]
+
     if result.machine is not None and (filled_by := result.machine.filled_by) is not None:
-        cause = filled_by.label if several else result_notes.full_machine_note(result)
         label = filled_by.label
-        advice = f"try {REMEDIES[filled_by]}"
-        remarks.append(Remark(label, "note", cause, advice, short_cause="" if several else label, label=label))
+        note = Remark(label, "note", label, label=label)
+        if not several:
+            advice = f"try {REMEDIES[filled_by]}"
+            note = replace(note, cause=result_notes.full_machine_note(result), short_cause=label, advice=advice)
+        remarks.append(note)
     return remarks
 
 
 def _verification_table(results: Sequence[ScenarioResult], names: NodeNames) -> Table:
     """Tabulate the durability check, with the acknowledged writes split as on the tile."""
-    v = results[0].verification if len(results) == 1 else merge_verifications(one.verification for one in results)
-    return run_tables.verification_table(v, names, split_acknowledged(v, results)[1].get("warm-up", 0) if v else 0)
+    if len(results) == 1:
+        verification = results[0].verification
+    else:
+        verification = merge_verifications(result.verification for result in results)
+    if verification is None:
+        return NO_TABLE
+    _, beside_load = split_acknowledged(verification, results)
+    return run_tables.verification_table(verification, names, beside_load.get("warm-up", 0))
 
 
 def _passed_checks(results: Sequence[ScenarioResult], names: NodeNames) -> list[Remark]:
@@ -300,19 +367,27 @@ def _shared_fields(
     remarks: Sequence[Remark], sections: Sequence[Section], runs: Sequence[ScenarioResult], caveats: Sequence[str]
 ) -> dict[str, Any]:
     """Return the fields that every page on these runs has."""
-    folders = [Path(file).parent for run in runs for file in run.files]
-    files = [f"files in {one_line(str(min(folders, key=lambda path: len(path.parts))), 400)}/"] if folders else []
-    tiers = dict.fromkeys(run.tier for run in runs)
-    unusual_tiers = [] if tiers.keys() == {DEFAULT_TIER} else [f"tier {one_line(tier, 20)}" for tier in tiers]
+    system_notes = [Remark("caveat", "note", text) for text in result_notes.system_remarks(runs)]
     protocols = result_notes.etcd_protocol_notes(runs)
     return {
-        **remark_fields([*remarks, *(Remark("caveat", "note", text) for text in result_notes.system_remarks(runs))]),
+        **remark_fields([*remarks, *system_notes]),
         "sections": tuple(section for section in sections if section.table),
-        "elections": tuple(election for run in runs for election in run.elections),
+        "elections": tuple(chain.from_iterable(run.elections for run in runs)),
         "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),
         "brief_caveats": (*protocols, *result_notes.fsync_notes(runs, short=True)),
-        "footer": (*files, *unusual_tiers),
+        "footer": tuple(_footer_phrases(runs)),
     }
+
+
+def _footer_phrases(runs: Sequence[ScenarioResult]) -> Iterator[str]:
+    """Yield the topmost folder of the runs' files, and their tiers unless all have the default one."""
+    files = chain.from_iterable(run.files for run in runs)
+    if folders := [Path(file).parent for file in files]:
+        topmost = min(folders, key=lambda folder: len(folder.parts))
+        yield f"files in {one_line(str(topmost), 400)}/"
+    tiers = dict.fromkeys(run.tier for run in runs)
+    if tiers.keys() != {DEFAULT_TIER}:
+        yield from (f"tier {one_line(tier, 20)}" for tier in tiers)
 
 
 def events_section(events: Sequence[tuple[str, Incident]]) -> Section:

@@ -1,9 +1,10 @@
-"""Builds the tiles of a result: throughput, p99, write downtime, client stall, failed requests and lost writes."""
+"""Builds the tiles of a result: its speed, write downtime, client stall, failed requests and lost writes."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import chain
 from statistics import median
 
 from confman_tui.checks.client_stall import ClientStall, longest_stall
@@ -27,6 +28,7 @@ from confman_tui.results.statistics.drill_rounds import measured_downtimes
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.suite_latency import SuiteLatency, latencies_of_results
 from confman_tui.results.tree import runs_in
+from confman_tui.wording.base import in_brackets
 
 
 def speed_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
@@ -87,59 +89,78 @@ def capacity_tile(found: Capacity) -> Tile:
 
 def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
     """Return write downtime, client stall, failed requests and lost writes over all ``results`` and their repeats."""
-    runs = [run for result in results for run in repetitions_of(result)]
-    outages = [outage for result in results for outage in result.outages]
-    is_lower_bound = any(map(lower_bounds.of_downtime, results))
+    runs = list(chain.from_iterable(map(repetitions_of, results)))
+    if outages := _outages_of(results):
+        downtime = _outages_tile(outages, is_lower_bound=any(map(lower_bounds.of_downtime, results)))
+    else:
+        downtime = _no_outage_tile(results)
     return [
-        _outages_tile(outages, is_lower_bound=is_lower_bound) if outages else _no_outage_tile(results),
+        downtime,
         _stall_tile(longest_stall(result.stall for result in results)),
         _failed_tile(sum(run.failures for run in runs), sum(run.requests for run in runs)),
-        lost_tile(merge_verifications(one.verification for one in results), results),
+        lost_tile(merge_verifications(result.verification for result in results), results),
     ]
+
+
+def _outages_of(results: Sequence[ScenarioResult]) -> list[Outage]:
+    return list(chain.from_iterable(result.outages for result in results))
 
 
 def drill_tiles(drill: DrillResult) -> list[Tile]:
     """Return the tiles of a drill, whose throughput and latency are those of its load."""
     loads = runs_in(drill)
     counts = drill.load_totals
-    outages = [outage for load in loads for outage in load.outages]
     return [
-        _drill_downtime_tile(drill, outages),
+        _drill_downtime_tile(drill, _outages_of(loads)),
         _stall_tile(drill.stall),
         _failed_tile(counts.failures, counts.requests),
         lost_tile(drill.measured.verification, loads),
-        *(speed_tiles(loads) if loads else ()),
+        *speed_tiles(loads),
     ]
 
 
 def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase | None = None) -> Tile:
-    known = "no write downtime" if tone == "good" else f"write downtime {format_number(number)}"
-    phrase = phrase or (None if tone == "plain" else Phrase(Topic.DOWNTIME, known))
+    """Without a ``phrase``, the tile gets the usual one for its tone. A plain tile has measured nothing."""
+    if phrase is None and tone == "good":
+        phrase = Phrase(Topic.DOWNTIME, "no write downtime")
+    elif phrase is None and tone != "plain":
+        phrase = Phrase(Topic.DOWNTIME, f"write downtime {format_number(number)}")
     return Tile("Write downtime", "write downtime", number, tone, (detail,), phrase)
 
 
 def _outages_tile(outages: Sequence[Outage], *, is_lower_bound: bool) -> Tile:
     longest = max(outages, key=lambda outage: outage.seconds)
-    events = len(downtime_events(outages))
-    unfinished = any(outage.lasting for outage in outages)
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=is_lower_bound)
-    details = [f"longest of {events}"] if events > 1 else []
-    if cause := cause_in_place_of_advice(outages):
-        details.append(cause)
-    elif (reason := longest.main_reason) is not None and reason.kind is not DowntimeKind.NO_LEADER:
-        details.append(f"mainly because {reason.text}" if len(longest.parts) > 1 else reason.text)
-    text = f"{format_number(number)} write downtime" + (f" ({'; '.join(details)})" if details else "")
-    short = f"{'max ' if events > 1 else ''}{format_number(number, with_margin=False)} write downtime"
-    phrase = Phrase(Topic.DOWNTIME, text, short)
-    detail = "had not ended" if unfinished else f"max of {len(outages):,}" if len(outages) > 1 else ""
-    return _downtime_tile(number, "warn", detail, phrase)
+    event_count = len(downtime_events(outages))
+
+    remarks = [f"longest of {event_count}"] if event_count > 1 else []
+    remarks += filter(None, [cause_in_place_of_advice(outages) or _unusual_reason_text(longest)])
+    text = f"{format_number(number)} write downtime{in_brackets('; '.join(remarks))}"
+    short = f"{format_number(number, with_margin=False)} write downtime"
+    if event_count > 1:
+        short = f"max {short}"
+
+    detail = ""
+    if any(outage.lasting for outage in outages):
+        detail = "had not ended"
+    elif len(outages) > 1:
+        detail = f"max of {len(outages):,}"
+    return _downtime_tile(number, "warn", detail, Phrase(Topic.DOWNTIME, text, short))
+
+
+def _unusual_reason_text(outage: Outage) -> str:
+    """Return why writes failed, unless it was for lack of a leader."""
+    reason = outage.main_reason
+    if reason is None or reason.kind is DowntimeKind.NO_LEADER:
+        return ""
+    return f"mainly because {reason.text}" if len(outage.parts) > 1 else reason.text
 
 
 def _no_outage_tile(results: Sequence[ScenarioResult]) -> Tile:
     """Return "none" only if the check passed: a run without writes has no value."""
     if any(map(lower_bounds.of_downtime, results)):
         return _downtime_tile(NOT_MEASURED, "warn", "not observed")
-    finding = next((one for one in findings_of(*results) if one.check == DOWNTIME), None)
+    finding = next((finding for finding in findings_of(*results) if finding.check == DOWNTIME), None)
     if finding is None:
         return _downtime_tile(NOT_MEASURED, "plain", "" if _sent_writes(results) else "no writes")
     passed = finding.status is FindingStatus.PASSED
@@ -147,8 +168,11 @@ def _no_outage_tile(results: Sequence[ScenarioResult]) -> Tile:
 
 
 def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
-    outcomes = [result.outcome for result in results]
-    return any(one.writes_ok or one.named or any(node.writes for node in one.by_node) for one in outcomes)
+    for result in results:
+        outcome = result.outcome
+        if outcome.writes_ok or outcome.named or any(node.writes for node in outcome.by_node):
+            return True
+    return False
 
 
 def _drill_downtime_tile(drill: DrillResult, outages: Sequence[Outage]) -> Tile:
@@ -181,8 +205,9 @@ def _rounds_tile(drill: DrillResult, gaps: Sequence[MeasuredDowntime], number: N
     else:
         detail = "1 round"
         words = "write downtime"
-    texts = (f"{words} {format_number(number, with_margin=with_margin)}" for with_margin in (True, False))
-    return _downtime_tile(number, tone, detail, Phrase(Topic.DOWNTIME, *texts))
+    text = f"{words} {format_number(number)}"
+    short = f"{words} {format_number(number, with_margin=False)}"
+    return _downtime_tile(number, tone, detail, Phrase(Topic.DOWNTIME, text, short))
 
 
 def _stall_tile(stall: ClientStall | None) -> Tile:
@@ -201,10 +226,10 @@ def _failed_tile(failures: int, requests: int) -> Tile:
     if not requests:
         return Tile("Failed requests", "failed", NOT_MEASURED, details=("no requests",))
     number = Number(failures, counts=f"of {requests:,}")
-    text = (
-        f"{failures:,} of {requests:,} requests failed" if failures else f"0 failures in {counted(requests, 'request')}"
-    )
-    phrase = Phrase(Topic.OTHER, text, f"{failures:,} failed" if failures else "0 failures")
+    if failures:
+        phrase = Phrase(Topic.OTHER, f"{failures:,} of {requests:,} requests failed", f"{failures:,} failed")
+    else:
+        phrase = Phrase(Topic.OTHER, f"0 failures in {counted(requests, 'request')}", "0 failures")
     return Tile("Failed requests", "failed", number, "warn" if failures else "good", (), phrase)
 
 
@@ -212,48 +237,54 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
     """Return the lost writes of the verification ``v``. The total is that of the load's writes, unless some were
     lost: those may be any that were read back, also the probe's and seeded ones."""
     if v is None or not ((v.asked and v.acknowledged) or v.seeded or v.failed or v.inconclusive):
-        return Tile(
-            "Writes lost", "lost", NOT_MEASURED, details=("not verified" if _sent_writes(results) else "no writes",)
-        )
-    load, own = split_acknowledged(v, results)
+        why = "not verified" if _sent_writes(results) else "no writes"
+        return Tile("Writes lost", "lost", NOT_MEASURED, details=(why,))
+
+    of_load, beside_load = split_acknowledged(v, results)
     certainty = Certainty.AT_LEAST if v.lost and not v.conclusive else Certainty.EXACT
     number = Number(v.lost, certainty=certainty)
     lost = format_number(number)
-    if v.lost and own:
-        counts = f"of {load + sum(own.values()):,} in all"
+    if v.lost and beside_load:
+        total = f"of {of_load + sum(beside_load.values()):,} in all"
         text = f"{lost} lost of {acknowledged_text(v, results)}"
-    elif load:
-        counts = f"of {load:,}"
-        text = f"{lost} of {load:,} acknowledged writes lost"
+    elif of_load:
+        total = f"of {of_load:,}"
+        text = f"{lost} of {of_load:,} acknowledged writes lost"
     else:
-        counts = "no load writes"
-        text = f"{lost} lost of {acknowledged_text(v, results)}" if own else f"{lost} lost"
+        total = "no load writes"
+        text = f"{lost} lost of {acknowledged_text(v, results)}" if beside_load else f"{lost} lost"
+
     if not (v.conclusive or v.failed):
-        of_load = f", of {counted(load, 'acknowledged write')}" if load else ""
-        phrase = Phrase(Topic.OTHER, f"lost writes not measured{of_load}", "writes not checked")
-        return Tile("Writes lost", "lost", replace(NOT_MEASURED, counts=counts), "warn", (), phrase)
-    others = tuple(f"{count:,} {word}" for word, count in (("diverged", v.diverged), ("phantom", v.phantom)) if count)
+        among = f", of {counted(of_load, 'acknowledged write')}" if of_load else ""
+        phrase = Phrase(Topic.OTHER, f"lost writes not measured{among}", "writes not checked")
+        return Tile("Writes lost", "lost", replace(NOT_MEASURED, counts=total), "warn", (), phrase)
+
+    other_violations = {"diverged": v.diverged, "phantom": v.phantom}
+    others = tuple(f"{count:,} {kind}" for kind, count in other_violations.items() if count)
     phrase = Phrase(Topic.LOST_WRITES, ", ".join((text, *others)), f"{lost} lost")
-    return Tile("Writes lost", "lost", replace(number, counts=counts), "bad" if v.failed else "good", others, phrase)
+    return Tile("Writes lost", "lost", replace(number, counts=total), "bad" if v.failed else "good", others, phrase)
 
 
 def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
     """Return the acknowledged writes of the measured load, and by kind those that no other number of the run counts."""
-    load = v.acknowledged - v.by_probe
-    warm = 0
-    for result in results:
-        if result.warmup_s and result.verification is not None:
-            # of repeats, only the last has its writes apart from its reads
-            earlier = sum(run.requests - run.failures for run in result.repeats[:-1])
-            warm += max(
-                0, result.verification.acknowledged - result.verification.by_probe - result.outcome.writes_ok - earlier
-            )
-    own = {"probe": v.by_probe, "warm-up": warm, "seeded": v.seeded}
-    return load - warm, {kind: count for kind, count in own.items() if count}
+    in_warmup = sum(map(_warmup_writes, results))
+    beside_load = {"probe": v.by_probe, "warm-up": in_warmup, "seeded": v.seeded}
+    return v.acknowledged - v.by_probe - in_warmup, {kind: count for kind, count in beside_load.items() if count}
+
+
+def _warmup_writes(result: ScenarioResult) -> int:
+    """Return the load's acknowledged writes that its results leave out."""
+    if not result.warmup_s or result.verification is None:
+        return 0
+    of_load = result.verification.acknowledged - result.verification.by_probe
+    # of repeats, only the last has its writes apart from its reads
+    of_earlier_repeats = sum(run.requests - run.failures for run in result.repeats[:-1])
+    return max(0, of_load - result.outcome.writes_ok - of_earlier_repeats)
 
 
 def acknowledged_text(v: Verification, results: Sequence[ScenarioResult]) -> str:
     """Return a text such as ``1,005 acknowledged writes and 113 probe writes``."""
-    load, own = split_acknowledged(v, results)
-    counts = {"acknowledged": load, **own} if load or not own else own
+    of_load, counts = split_acknowledged(v, results)
+    if of_load or not counts:
+        counts = {"acknowledged": of_load, **counts}
     return name_list(counted(count, f"{kind} write") for kind, count in counts.items())

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
+from itertools import chain
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
-from confman_tui.core.text.numbers import counted, exact_per_cent, milliseconds, plural_s, rate, seconds, three_digits
+from confman_tui.core.text.numbers import counted, exact_per_cent, milliseconds, rate, seconds, three_digits
 from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.measurement.failure_rows import texts_of_cause
 from confman_tui.measurement.outcome import NodeOutcome
@@ -17,7 +18,7 @@ from confman_tui.results.comparison.comparability import differing_key_counts, s
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.comparison.notes import POINTER_TO_AB
 from confman_tui.results.metrics import METRICS
-from confman_tui.results.model import Change, ScenarioResult, Unit
+from confman_tui.results.model import Change, Comparison, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
 from confman_tui.results.reasons.statements import NeverSent
 from confman_tui.results.statistics.noise import relative_margin_text
@@ -45,6 +46,7 @@ _FSYNC_NOTES = {
     False: ("demo cluster: acknowledged writes are not fsynced (no --demo-fsync)", "demo cluster without fsync"),
     True: ("demo cluster: acknowledged writes are fsynced on a majority (--demo-fsync)", "demo cluster with fsync"),
 }
+_RUN_OF_SIDE = {"old": "that run", "new": "this run"}
 _MIN_DOWNTIME_FOR_CAVEAT_S = 0.5
 _MIN_MONITORING_SHARE = 0.01
 """The load that monitoring adds is mentioned above this share of the requests."""
@@ -145,30 +147,36 @@ def _timeout_limit_text(result: ScenarioResult) -> str:
 def slower_failures_note(result: ScenarioResult) -> str:
     """Say that failed requests waited longer than the slowest successful one, which is all that the latencies show."""
     runs = repetitions_of(result)
-    outcome = result.outcome
     failures = sum(run.failures for run in runs)
     slowest_us = max(run.max_us or 0 for run in runs)
-    timeouts = outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
-    limit = f" ({timeouts:,} timed out{_timeout_limit_text(result)})" if timeouts else ""
-    # earlier versions did not record the wait
-    waited_s = result.longest_failure_s or (result.request_timeout_s if timeouts and not outcome.named else None)
-    longest_s = waited_s or (result.stall.seconds if result.stall and result.stall.seconds >= 1.0 else 0.0)
-    if not failures or not (timeouts or longest_s * 1e6 > slowest_us):
+    timeouts = result.outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
+
+    waited_s = result.longest_failure_s
+    if not waited_s and timeouts and not result.outcome.named:  # earlier versions did not record the wait
+        waited_s = result.request_timeout_s
+    long_stall_s = result.stall.seconds if result.stall and result.stall.seconds >= 1.0 else 0.0
+    were_slower = timeouts or (waited_s or long_stall_s) * 1e6 > slowest_us
+    if not (failures and were_slower):
         return ""
-    how = f"waited up to {seconds(waited_s)} and failed" if waited_s else "failed"
+
+    fate = f"waited up to {seconds(waited_s)} and failed" if waited_s else "failed"
+    if timeouts:
+        fate += f" ({timeouts:,} timed out{_timeout_limit_text(result)})"
     if not slowest_us:
-        return f"{counted(failures, 'request')} {how}{limit}"
-    return f"latency max {milliseconds(slowest_us)} ms; {failures:,} more {how}{limit}"
+        return f"{counted(failures, 'request')} {fate}"
+    return f"latency max {milliseconds(slowest_us)} ms; {failures:,} more {fate}"
 
 
 def unfollowed_redirects_note(result: ScenarioResult) -> str:
     count = result.outcome.failures_by_cause.get(Cause.REDIRECTED_AWAY, 0)
     if not count:
         return ""
-    label = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
-    targets = {text.removeprefix(label): n for text, n in texts_of_cause(Cause.REDIRECTED_AWAY, result.outcome).items()}
-    most = f", most by {max(targets, key=lambda one: targets[one])}" if targets else ""
-    return f"{counted(count, 'request')} redirected to none of the nodes and not sent there{most}"
+    note = f"{counted(count, 'request')} redirected to none of the nodes and not sent there"
+    count_by_error = texts_of_cause(Cause.REDIRECTED_AWAY, result.outcome)
+    if not count_by_error:
+        return note
+    commonest = max(count_by_error, key=count_by_error.__getitem__)
+    return f"{note}, most by {commonest.removeprefix(f'{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: ')}"
 
 
 def redirect_notes(result: ScenarioResult) -> list[str]:
@@ -229,13 +237,16 @@ def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -
 def change_text(change: Change) -> str:
     """Describe a metric's change since the previous run, and whether the change exceeds run-to-run noise."""
     name = "req/s" if change.measure == "rps" else change.measure.removesuffix("_us")
-    more, less = ("more", "less") if change.measure == "rps" else ("longer", "shorter")
-    size = f"{abs(change.change) * 100:.1f} % {more if change.change >= 0 else less}"
+    if change.measure == "rps":
+        direction = "more" if change.change >= 0 else "less"
+    else:
+        direction = "longer" if change.change >= 0 else "shorter"
+    text = f"{name} {abs(change.change) * 100:.1f} % {direction}"
     if change.noise is None or change.is_large:
-        return f"{name} {size}"
+        return text
     if change.within_noise:
-        return f"{name} {size}, within the noise ({relative_margin_text(change.noise)})"
-    return f"{name} {size}, {'more than drift explains' if change.beyond_drift else 'not separated from drift'}"
+        return f"{text}, within the noise ({relative_margin_text(change.noise)})"
+    return f"{text}, {'more than drift explains' if change.beyond_drift else 'not separated from drift'}"
 
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
@@ -244,31 +255,32 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     if comparison is None:
         return ""
     changes = comparison.changes
-    key_counts = differing_key_counts(result)
-    if key_counts is not None:
+    if differing_key_counts(result) is not None:
         changes = tuple(replace(change, noise=None) for change in changes)
-    if short and comparison.answer:
-        return f"against the saved run: {comparison.answer}"
+
     if short:
-        texts = [change_text(change) for change in changes if change.noise is not None]
-        return f"against the saved run: {texts[0]}" if texts else ""
-    when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
-    runs = f"{comparison.runs_before} run{plural_s(comparison.runs_before)}"
-    line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
-    line += "; ".join(map(change_text, changes))
+        checked = [change_text(change) for change in changes if change.noise is not None]
+        answer = comparison.answer or next(iter(checked), "")
+        return f"against the saved run: {answer}" if answer else ""
+
+    clauses = [change_text(change) for change in changes]
     if comparison.new_nodes is not None:
-        line += f"; {'that' if comparison.new_nodes == 'old' else 'this'} run's nodes may have been cold"
-    if comparison.answer:
-        line += f"; {comparison.answer}"
-    elif comparison.more_failures is not None:
-        which = "that" if comparison.more_failures == "old" else "this"
-        line += f"; no verdict, because more requests failed in {which} run"
-    elif key_counts is not None:
-        line += f"; no verdict, because this run had {result.entries_before:,} keys at start"
-    elif all(change.noise is None for change in changes):
-        remedy = POINTER_TO_AB if ran_own_cluster(result) else "--repeat measures the noise"
-        line += f"; one run each can't distinguish such a difference from noise; {remedy}"
-    return line
+        clauses.append(f"{_RUN_OF_SIDE[comparison.new_nodes]}'s nodes may have been cold")
+    clauses.append(comparison.answer or _why_no_verdict_text(result, comparison))
+    when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
+    earlier = f"{when} ({counted(comparison.runs_before, 'run')}, {comparison.entries_before:,} keys at start)"
+    return f"{result.name} against the saved run of {earlier}: {'; '.join(filter(None, clauses))}"
+
+
+def _why_no_verdict_text(result: ScenarioResult, comparison: Comparison) -> str:
+    if comparison.more_failures is not None:
+        return f"no verdict, because more requests failed in {_RUN_OF_SIDE[comparison.more_failures]}"
+    if differing_key_counts(result) is not None:
+        return f"no verdict, because this run had {result.entries_before:,} keys at start"
+    if any(change.noise is not None for change in comparison.changes):
+        return ""
+    remedy = POINTER_TO_AB if ran_own_cluster(result) else "--repeat measures the noise"
+    return f"one run each can't distinguish such a difference from noise; {remedy}"
 
 
 def monitoring_load_line(result: ScenarioResult) -> str:
@@ -281,14 +293,18 @@ def monitoring_load_line(result: ScenarioResult) -> str:
 
 
 def etcd_protocol_notes(results: Sequence[ScenarioResult]) -> list[str]:
-    named = set(map(protocol_line, ETCD_PROTOCOLS.values()))
-    return list(dict.fromkeys(text for one in results for text in one.remarks if text in named))
+    protocol_lines = set(map(protocol_line, ETCD_PROTOCOLS.values()))
+    return [text for text in _each_remark_once(results) if text in protocol_lines]
 
 
 def system_remarks(results: Sequence[ScenarioResult]) -> list[str]:
     """Return what the Raft system says on reading these results, apart from the protocol that they used."""
-    remarks = dict.fromkeys(text for result in results for text in result.remarks)
-    return [text for text in remarks if text not in etcd_protocol_notes(results)]
+    protocols = etcd_protocol_notes(results)
+    return [text for text in _each_remark_once(results) if text not in protocols]
+
+
+def _each_remark_once(results: Sequence[ScenarioResult]) -> list[str]:
+    return list(dict.fromkeys(chain.from_iterable(result.remarks for result in results)))
 
 
 def fsync_notes(results: Sequence[ScenarioResult], *, short: bool = False) -> list[str]:
@@ -313,9 +329,11 @@ def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True)
 
 
 def read_outage_texts(availability: Sequence[NodeAvailability], load_reads: bool, name_of: NodeNames) -> list[str]:
-    return [
-        f"{name_of(one.node)} {text}" for one in availability if (text := read_outage_text(one, load_reads=load_reads))
-    ]
+    texts = []
+    for served in availability:
+        if outage := read_outage_text(served, load_reads=load_reads):
+            texts.append(f"{name_of(served.node)} {outage}")
+    return texts
 
 
 def coordinated_omission_note(result: ScenarioResult) -> str:

@@ -20,13 +20,13 @@ from confman_tui.core.text.numbers import (
     three_digits,
 )
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.measurement.generator_use import GeneratorUse
+from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.outcome import NodeOutcome, RunOutcome
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.presentation.tables.result_notes import (
     METRIC_LABELS,
     READ_TARGET_LABELS,
-    read_outage_text,
+    read_outage_texts,
     user_range_text,
     users_note,
 )
@@ -65,7 +65,7 @@ def format_metric(metric: str, value: float | None) -> str:
 
 def run_overview_table(result: ScenarioResult) -> Table:
     outcome = result.outcome
-    last = "".join(f", {format_target_rate(change.rate)} at the end" for change in result.rate_changes[-1:])
+    last_rate = f", {format_target_rate(result.rate_changes[-1].rate)} at the end" if result.rate_changes else ""
     redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
     return Table.of_pairs(
         "Last run" if len(result.repeats) > 1 else "Run",
@@ -82,7 +82,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
         ("throughput", len(result.repeats) > 1 and f"{rate(outcome.rps)} req/s"),  # otherwise its tile has it
         ("redirected", not outcome.named and count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
-        ("rate", result.rate and format_target_rate(result.rate) + last),
+        ("rate", result.rate and format_target_rate(result.rate) + last_rate),
         ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
         ("max send delay", result.rate and f"{outcome.schedule_lag_s * 1000:.1f} ms"),
         ("request timeout", not outcome.named and f"{result.request_timeout_s:g} s"),
@@ -95,18 +95,24 @@ def latency_table(result: ScenarioResult) -> Table:
     outcome = result.outcome
     if outcome.max_us is None:
         return NO_TABLE
-    columns = {"all": [getattr(outcome, one.field) for one in PERCENTILES]}
-    for name, text in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
-        if outcome.reads_ok and outcome.writes_ok and (buckets := Latencies.decode(text).buckets):
-            columns[name] = list(histogram_percentiles(buckets, [one.percent for one in PERCENTILES]))
+    columns = {"all": [getattr(outcome, percentile.field) for percentile in PERCENTILES]}
+    if outcome.reads_ok and outcome.writes_ok:
+        percents = [percentile.percent for percentile in PERCENTILES]
+        for title, histogram in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
+            if buckets := Latencies.decode(histogram).buckets:
+                columns[title] = list(histogram_percentiles(buckets, percents))
+
     notes = []
     if outcome.uncorrected is not None:
-        columns["uncorrected"] = [getattr(outcome.uncorrected, one.field) for one in PERCENTILES]
+        columns["uncorrected"] = [getattr(outcome.uncorrected, percentile.field) for percentile in PERCENTILES]
         notes.append("Uncorrected: from the actual start of each request, the others from when it was due.")
     succeeded = outcome.reads_ok + outcome.writes_ok
-    if vague := [one.label for one in PERCENTILES if one.is_hidden_by_max(succeeded)]:
+    if vague := [percentile.label for percentile in PERCENTILES if percentile.is_hidden_by_max(succeeded)]:
         notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
-    rows = [(one.label, *map(milliseconds, found)) for one, *found in zip(PERCENTILES, *columns.values(), strict=True)]
+
+    rows = []
+    for row, percentile in enumerate(PERCENTILES):
+        rows.append((percentile.label, *(milliseconds(column[row]) for column in columns.values())))
     title = "Latency in ms, last run" if len(result.repeats) > 1 else "Latency in ms"
     return Table(title, ("", *columns), rows, notes)
 
@@ -131,11 +137,11 @@ def warmup_comparison_table(result: ScenarioResult) -> Table:
 def repeats_table(result: ScenarioResult) -> Table:
     if len(result.repeats) < 2:
         return NO_TABLE
-    rows = [
-        (f"run {run.number}{' (stopped)' if run.stopped_early else ''}", *cells, count(run.failures))
-        for run in result.repeats
-        for cells in [[format_metric(name, getattr(run, name)) for name in METRIC_LABELS]]
-    ]
+    rows = []
+    for run in result.repeats:
+        name = f"run {run.number} (stopped)" if run.stopped_early else f"run {run.number}"
+        cells = [format_metric(metric, getattr(run, metric)) for metric in METRIC_LABELS]
+        rows.append((name, *cells, count(run.failures)))
     heading = ("", *METRIC_LABELS.values(), "failed")
     return Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms"))
 
@@ -175,11 +181,7 @@ def node_requests_table(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -
     outcome = result.outcome
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name_of)
-    notes = [
-        f"{name_of(served.node)} {label}"
-        for served in result.availability
-        if (label := read_outage_text(served, load_reads=outcome.reads_ok > 0))
-    ]
+    notes = read_outage_texts(result.availability, outcome.reads_ok > 0, name_of)
     if outcome.redirected:
         notes.append("A request that was redirected counts for the node that it was sent to first.")
     return _request_metrics_table("node", [(name_of(node.node), node) for node in outcome.by_node], outcome, notes)
@@ -197,12 +199,12 @@ def member_requests_table(result: ScenarioResult) -> Table:
 def _request_metrics_table(
     row_noun: str, outcomes_by_name: Sequence[tuple[str, NodeOutcome]], run: RunOutcome, notes: list[str]
 ) -> Table:
-    lasted = max(run.ended - run.started, 1e-9)
-    rows = [
-        (name, *map(count, (served.reads, served.writes, served.failed)), rate(served.ok / lasted), *latencies)
-        for name, served in outcomes_by_name
-        for latencies in [map(milliseconds, (served.p50_us, served.p99_us))]
-    ]
+    lasted_s = max(run.ended - run.started, 1e-9)
+    rows = []
+    for name, served in outcomes_by_name:
+        counts = map(count, (served.reads, served.writes, served.failed))
+        latencies = map(milliseconds, (served.p50_us, served.p99_us))
+        rows.append((name, *counts, rate(served.ok / lasted_s), *latencies))
     heading = (row_noun, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
     return Table(
         f"Requests per {row_noun}", heading, rows, notes, optional_columns=("p50 ms", "req/s", "reads", "writes")
@@ -223,10 +225,13 @@ def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
 def thresholds_table(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Table:
     """Tabulate (series step label, threshold) pairs, failed thresholds first."""
     ordered = sorted(thresholds, key=lambda pair: (not pair[1].failed, not pair[1].is_in_doubt))
-    rows = [
-        (f"{threshold_glyph(one)} {one.expression} {step}".rstrip(), threshold_state_text(one)) for step, one in ordered
-    ]
-    return Table("Thresholds", (), rows, texts=2, tones=[_threshold_tone(threshold) for _, threshold in ordered])
+    rows = []
+    tones = []
+    for step, threshold in ordered:
+        name = f"{threshold_glyph(threshold)} {threshold.expression} {step}".rstrip()
+        rows.append((name, threshold_state_text(threshold)))
+        tones.append(_threshold_tone(threshold))
+    return Table("Thresholds", (), rows, texts=2, tones=tones)
 
 
 def _threshold_tone(threshold: ThresholdOutcome) -> Tone:
@@ -296,16 +301,21 @@ def resource_usage_table(
 ) -> Table:
     if use is None:
         return NO_TABLE
-    found = {
-        label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _USAGE_LABELS.items() if key in use.gauges
-    }
-    found |= {f"cpu {worker}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
-    found |= {f"cpu {name_of(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
-    rows = [
-        (label, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
-        for label, (used, is_share) in found.items()
-    ]
+    rows = []
+    for gauge, label in _USAGE_LABELS.items():
+        if gauge in use.gauges:
+            rows.append(_usage_row(label, use.gauges[gauge], is_share=gauge in _PERCENT_GAUGES))
+    for worker, cpu in sorted(use.worker_cpu.items()):
+        rows.append(_usage_row(f"cpu {worker}, %", cpu, is_share=True))
+    for node, cpu in sorted(use.node_cpu.items()):
+        rows.append(_usage_row(f"cpu {name_of(node)}, %", cpu, is_share=True))
     return Table(title, ("", "mean", "max"), rows)
+
+
+def _usage_row(label: str, used: MeanAndMax, *, is_share: bool) -> tuple[str, str, str]:
+    if is_share:
+        return label, f"{used.mean * 100:.0f}", f"{used.max * 100:.0f}"
+    return label, three_digits(used.mean), three_digits(used.max)
 
 
 def node_cpu_table(use: GeneratorUse | None, name_of: NodeNames) -> Table:
@@ -318,13 +328,10 @@ def operations_table(result: ScenarioResult) -> Table:
     outcome = result.outcome
     if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _GET_AND_PUT):
         return NO_TABLE
-    rows = [
-        (
-            *(kind, count(part.requests), count(part.failures), rate(outcome.rps_of(part))),
-            *map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us)),
-        )
-        for kind, part in (outcome.named or outcome.operations).items()
-    ]
+    rows = []
+    for kind, part in (outcome.named or outcome.operations).items():
+        latencies = map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us))
+        rows.append((kind, count(part.requests), count(part.failures), rate(outcome.rps_of(part)), *latencies))
     return Table("Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests"))
 
 

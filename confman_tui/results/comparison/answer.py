@@ -23,7 +23,7 @@ _WORSE_AND_BETTER = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
 _NOTABLE_TIMING_FACTOR = 2.0
 _NO_VERDICT = "no verdict"
 NO_CLEAR_CHANGE = "no clear change"
-_POINTER_TO_EXPERIMENT = "X or ab measures small changes"
+_NOTABLY_WORSE_FACTOR = 2.0
 _PARTS_OF_MIX = ("reads_p50_us", "writes_p50_us")
 
 
@@ -37,24 +37,24 @@ def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str]
         "some runs were not compared": bool(problems),
     }
     doubt_texts = [text for text, applies in doubts.items() if applies]
-    return "; ".join([_answer(comparisons, with_pointer=not doubt_texts), *doubt_texts])
+    return "; ".join([_answer(comparisons), *doubt_texts])
 
 
 def row_answer(comparison: RunComparison) -> str:
     """Return the answer for one scenario alone, and why it was left out."""
-    answer = _answer([comparison], with_pointer=False)
+    answer = _answer([comparison])
     change = row_change(comparison)
     return f"{answer}; left out: {change.left_out}" if change and change.left_out else answer
 
 
-def _answer(comparisons: Sequence[RunComparison], *, with_pointer: bool) -> str:
+def _answer(comparisons: Sequence[RunComparison]) -> str:
     harms = list(filter(None, (_lost_writes_text(comparisons), words.more_failures_text(comparisons))))
     if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
         verdict = _verdict_text(comparisons)
     elif harms:
         verdict = ": ".join(filter(None, (_NO_VERDICT, _much_worse_text(comparisons))))
     else:
-        verdict = _no_clear_change_text(comparisons, with_pointer=with_pointer)
+        verdict = _no_clear_change_text(comparisons)
     return "; ".join([*harms, f"overall: {verdict}"]) if harms else verdict
 
 
@@ -81,7 +81,7 @@ def _verdict_text(comparisons: Sequence[RunComparison]) -> str:
     return f"{verdict}: {details}" if details else verdict
 
 
-def _no_clear_change_text(comparisons: Sequence[RunComparison], *, with_pointer: bool) -> str:
+def _no_clear_change_text(comparisons: Sequence[RunComparison]) -> str:
     """Name the largest difference, and one that looks much worse."""
     changes = filter(None, map(row_change, comparisons))
     largest = max(changes, key=lambda change: change.factor, default=None)
@@ -90,15 +90,14 @@ def _no_clear_change_text(comparisons: Sequence[RunComparison], *, with_pointer:
     differences = [_much_worse_text(comparisons)]
     if not largest.looks_much_worse:
         differences.insert(0, _difference_text(largest, of_several_rows=len(comparisons) > 1))
-    text = f"{NO_CLEAR_CHANGE}: {', '.join(filter(None, differences))}"
-    return f"{text}; {_POINTER_TO_EXPERIMENT}" if with_pointer else text
+    return f"{NO_CLEAR_CHANGE}: {', '.join(filter(None, differences))}"
 
 
 def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
-    """Name the row without a verdict that looks worst, unless a larger change is worse anyway."""
+    """Name the row without a verdict that looks worst, unless a change of about its size is worse anyway."""
     worse = [change for change in _changes_outside_band(comparisons) if change.verdict is ComparisonVerdict.WORSE]
     changes = much_worse_changes(comparisons)
-    if not changes or (worse and worse[0].factor >= changes[0].factor):
+    if not changes or (worse and worse[0].factor * _NOTABLY_WORSE_FACTOR >= changes[0].factor):
         return ""
     return _difference_text(changes[0], of_several_rows=True)
 

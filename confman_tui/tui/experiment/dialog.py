@@ -33,7 +33,7 @@ class ShownExperiment:
     @classmethod
     def of(cls, result: ExperimentResult) -> Self:
         """Do all the computing, which takes a second for hundreds of pairs: call it on another thread."""
-        return cls(result, experiment_page(result).brief(""), earlier_comparisons(result.experiment, _INTERVAL_ROWS))
+        return cls(result, experiment_page(result), earlier_comparisons(result.experiment, _INTERVAL_ROWS))
 
 
 class ExperimentDialog(ResultDialog):
@@ -53,7 +53,7 @@ class ExperimentDialog(ResultDialog):
 
     def update_content(self) -> None:
         self.shown = self._latest()
-        page = self.shown.page
+        page = self.as_shown(self.shown.page)
         load, name = self._chosen_metric()
         self.write("verdict", head_block(replace(page, notes=())))
         steps = [one.metric(name) for comparisons in self.shown.history for one in comparisons if one.name == load]
@@ -62,7 +62,7 @@ class ExperimentDialog(ResultDialog):
             partial(sample_dots, self.shown.result.experiment, load, _METRIC_BY_NAME[name]),
             partial(narrowing_intervals, list(filter(None, steps))),
             remarks_block(page.notes),
-            *page.sections,
+            *page.brief("").sections,
         )
 
     def action_choose_metric(self, step: int) -> None:

@@ -59,6 +59,7 @@ class SeriesDialog(ResultDialog):
         done = len(series.points)
         wanted = len(series.wanted)
         of_steps = remarks_block([warning for warning in page.warnings if warning.where])
+        rest = page.sections
         if (found := series.capacity) is not None and self._state.searching_capacity:
             so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
             progress = text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn"))
@@ -69,6 +70,7 @@ class SeriesDialog(ResultDialog):
         elif found is not None and not series.points:
             self.write("verdict", text_block((found.cut_short, "warn")))
         else:
-            self.write("verdict", head_block(page))
+            self.write("verdict", head_block(page, *page.main_sections, with_tiles=False))
+            rest = tuple(page.further_sections)
         self.draw(page.graphs)
-        self.write("rest", *page.sections, *closing_blocks(page))
+        self.write("rest", *rest, *closing_blocks(page))

@@ -140,8 +140,8 @@ def test_a_smaller_change_keeps_its_json_value_and_is_no_clear_change(slower, te
     document = comparisons_document([compared])
     assert document["verdict"] == verdict
     assert document["answer"].startswith("no clear change: ")
-    assert document["answer"].endswith(f"{text}; X or ab measures small changes")
-    assert document["answer"] == f"{row_answer(compared)}; X or ab measures small changes"
+    assert document["answer"].endswith(text)
+    assert document["answer"] == row_answer(compared)
 
 
 def test_a_tail_or_the_median_of_a_mix_gets_no_verdict():
@@ -249,7 +249,7 @@ def test_the_headline_is_the_largest_change_also_if_every_row_is_left_out():
         compare_results(run(10, name="write-1u", **busy), run(11, name="write-1u")),
         compare_results(run(31, **busy), run(10)),
     ]
-    assert overall_answer(compared).startswith("no clear change: write-10u looks 3.1× as fast;")
+    assert overall_answer(compared) == "no clear change: write-10u looks 3.1× as fast"
 
 
 def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
