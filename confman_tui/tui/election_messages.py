@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf
 
@@ -10,6 +11,7 @@ from textual.message import Message
 from confman_tui.elections.election import Election
 from confman_tui.tui.election_summary import election_duration_s
 from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.time_series.store import History
 
 
 @dataclass
@@ -18,6 +20,8 @@ class ElectionChosen(Message):
     """The election's `Election.origin`."""
     saved_run: UiState | None = None
     """The elections and node names of a saved run; None for an election of this session."""
+    saved_history: Callable[[], History | None] = lambda: None
+    """Returns that run's load, once it has been read."""
 
 
 @dataclass

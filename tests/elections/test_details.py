@@ -78,15 +78,13 @@ def test_logs_with_different_clocks_keep_rafts_order():
 
 def test_the_win_and_the_start_of_serving_are_two_things():
     election = voted().election(1.6, serving_s=1.5)
-    assert election_picture(election, 1, 1, NAMES).times == (
-        "From the fault: elected 1.10 s · serving 1.50 s · first write 1.60 s"
-    )
     assert rows_of(election)[-3:-1] == ["1.10 s b wins term 3", "1.50 s b serves as the leader"]
 
 
 def test_a_write_of_the_old_leader_does_not_date_a_handover():
     election = voted().election(1.1, first_write_s=0.01, without_writes_s=None)
-    assert election_picture(election, 1, 1, NAMES).times == "From the fault: elected 1.10 s · serving 1.10 s"
+    assert "1.10 s b wins term 3" in rows_of(election)
+    assert not any("first write" in row for row in rows_of(election))
 
 
 def test_why_the_winner_won_needs_the_logs_of_all_to_call_it_the_first():

@@ -12,6 +12,8 @@ import pytest
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.elections.record.delays import delays_of
 from confman_tui.elections.record.ordering import in_causal_order
+from confman_tui.elections.record.times import times_of
+from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.presentation.graphs.of_election import election_picture, phase_text
 from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.results.timeline.incident_text import election_text
@@ -55,16 +57,21 @@ def elections(request, tmp_path_factory):
     return list(elections_in(folder))
 
 
+def steps_of(election):
+    times = times_of(election)
+    return [at_s for at_s in (times.elected_s, times.serving_s, times.first_write_s) if at_s is not None]
+
+
 def shown_texts(election):
     picture = election_picture(election, 1, 1, NO_NAMES)
     table = elections_table([election], NO_NAMES)
     last_rows = {row.event.kind: row for row in picture.rows}
-    yield from (*picture.title_parts, picture.times, picture.explanation, *map(phase_text, picture.phases))
+    yield from (*picture.title_parts, explanation_text(election), *map(phase_text, picture.phases))
     yield from (f"{title} {cell}" for title, cell in zip(table.heading, table.rows[0], strict=True))
     yield election_text(election)
     yield election_summary_text(election, NO_NAMES)
-    yield from (f"{row.time} {row.text}" for row in last_rows.values() if "serving" in picture.times)
-    if "win" in last_rows and "elected" in picture.times:
+    yield from (f"{row.time} {row.text}" for row in last_rows.values() if times_of(election).serving_s)
+    if "win" in last_rows and times_of(election).elected_s is not None:
         yield f"elected {last_rows['win'].time}"
 
 
@@ -115,9 +122,9 @@ def test_the_phases_add_up_as_they_are_printed_and_the_delays_fit_into_them(elec
     for election in elections:
         picture = election_picture(election, 1, 1, NO_NAMES)
         lengths = [float(re.search(NUMBER, phase_text(phase))[1]) for phase in picture.phases]
-        times = [float(value) for value in re.findall(NUMBER, picture.times)]
+        times = steps_of(election)
         assert times == sorted(times)
-        if "elected" in picture.times and "first write" in picture.times:
+        if None not in (times_of(election).elected_s, times_of(election).first_write_s):
             assert round(sum(lengths), 2) == times[-1]
             assert sum(delay.seconds for delay in delays_of(election)) <= times[-1] + 0.01
 
@@ -127,9 +134,9 @@ def test_a_time_beyond_the_write_downtime_is_explained(elections):
     for election in elections:
         picture = election_picture(election, 1, 1, NO_NAMES)
         if found := re.search(rf"write downtime {NUMBER} ± {NUMBER}", " ".join(picture.title_parts)):
-            start = re.search(rf"began about {NUMBER} s after", f"{picture.explanation} {picture.notes}")
-            reach_s = float(found[1]) + float(found[2] if start is None else start[1])
-            assert max(map(float, re.findall(NUMBER, picture.times))) <= round(reach_s, 2)
+            starts = [row.event.at_s for row in picture.rows if "downtime begins" in row.text]
+            reach_s = float(found[1]) + max([float(found[2]), *starts])
+            assert max(steps_of(election)) <= round(reach_s, 2)
 
 
 @pytest.mark.heavy

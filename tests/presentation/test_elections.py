@@ -50,7 +50,7 @@ def test_a_report_folds_each_election_in_place_of_the_table():
     assert report.count('<details class="election">') == 2
     assert report.count("<h3>Elections") == 1
     summary, folded = report.split('<details class="election">')[1].split("</summary>")
-    assert EXPLAINED in summary
+    assert "was killed. Main delay: waiting for the election timeout." in summary
     assert "campaigns for term 7" in folded
 
 

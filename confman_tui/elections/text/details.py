@@ -29,11 +29,12 @@ _LONG_STALL_S = 2.0
 """A client stall that outlasts the write downtime by this much is worth advice of its own."""
 
 
-def detail_sentences(election: Election, name_of: NodeNames) -> list[str]:
+def detail_sentences(election: Election, name_of: NodeNames, *, with_times: bool = True) -> list[str]:
+    """Pass ``with_times=False`` where a list of the events has them."""
     sentences = (
         _faults_text(election, name_of),
         _winner_text(election, name_of),
-        _old_leader_text(election, name_of),
+        _old_leader_text(election, name_of, with_times),
         _timeout_text(election),
     )
     return [sentence for sentence in sentences if sentence]
@@ -107,7 +108,7 @@ def _first_to_time_out(election: Election) -> str | None:
     return next((timeout.node for timeout in timeouts if timeout.node != election.old_leader), None)
 
 
-def _old_leader_text(election: Election, name_of: NodeNames) -> str:
+def _old_leader_text(election: Election, name_of: NodeNames, with_times: bool) -> str:
     """Say for how long a leader that kept running took itself for the leader, unless it gave up at once."""
     own = [event for event in election.events if event.node == election.old_leader]
     elected_s = times_of(election).elected_s
@@ -119,9 +120,16 @@ def _old_leader_text(election: Election, name_of: NodeNames) -> str:
         is_cut_off = election.fault is not None and election.fault.kind.affects_links
         is_observed = election.old_leader in election.context.nodes and not election.context.events_left_out
         return f"{name} was not seen to step down." if is_cut_off and is_observed and len(own) == 1 else ""
-    overlap_s = round(step_down.at_s, 2) - elected_s
     if step_down.uncertainty_s > MAX_UNCERTAINTY_S:
         return ""
-    if overlap_s > step_down.uncertainty_s + 0.01 and election.new_leader != election.old_leader:
+    return _step_down_text(election, step_down, elected_s, name, with_times)
+
+
+def _step_down_text(election: Election, step_down: ElectionEvent, elected_s: float, name: str, with_times: bool) -> str:
+    overlap_s = round(step_down.at_s, 2) - elected_s
+    has_overlap = overlap_s > step_down.uncertainty_s + 0.01 and election.new_leader != election.old_leader
+    if not with_times:
+        return f"{name} went on leading after its successor had won." if has_overlap else ""
+    if has_overlap:
         return f"{name} went on leading until {step_down.at_s:.2f} s, {overlap_s:.2f} s after its successor had won."
     return f"{name} went on leading until {step_down.at_s:.2f} s." if step_down.at_s >= MIN_SLOW_START_S else ""

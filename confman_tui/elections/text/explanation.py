@@ -9,7 +9,7 @@ from typing import NamedTuple
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
-from confman_tui.core.text.numbers import counted, name_list
+from confman_tui.core.text.numbers import counted, name_list, plural_s
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.record.delays import MIN_DELAY_S, DelayKind, ElectionDelay, delays_of
@@ -20,6 +20,20 @@ _MAX_DELAYS = 2
 _MAX_LISTED_TERMS = 3
 _SAME_MOMENT_S = 0.5
 _ROUTINE_DELAYS = frozenset({DelayKind.TIMEOUT, DelayKind.DETECTION, DelayKind.VOTING})
+_DELAY_NAMES = {
+    DelayKind.NO_QUORUM: "waiting for a quorum",
+    DelayKind.AFTER_QUORUM: "the election after the quorum's return",
+    DelayKind.TIMEOUT: "waiting for the election timeout",
+    DelayKind.DETECTION: "detection",
+    DelayKind.SPLIT_VOTE: "a split vote in {terms}",
+    DelayKind.OLDER_LOG: "the rejection of {node} for its older log",
+    DelayKind.NO_WINNER: "{terms} without a winner",
+    DelayKind.NO_WINNER_SEEN: "{terms}, in which no winner was seen",
+    DelayKind.WINNER_FELL: "{terms}, whose winner, {node}, lost its leadership again",
+    DelayKind.SILENT_NODE: "waiting for {node}, which was silent",
+    DelayKind.VOTING: "voting",
+    DelayKind.SLOW_LEADER: "waiting for the winner, {node}, to serve",
+}
 
 
 class _Clause(NamedTuple):
@@ -52,6 +66,22 @@ def explanation_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     if (downtime_start_s(election) or 0.0) > 0:  # or else the election would seem longer than its downtime allows
         sentences.append(downtime_start_text(election))
     return " ".join(f"{sentence}." for sentence in sentences if sentence)
+
+
+def explanation_without_times(election: Election, name_of: NodeNames) -> str:
+    """Return the explanation for a picture of the election, whose phases and events have the times."""
+    start = _start_text(election, name_of)
+    if election.is_restart or is_only_stall(election) or not start:
+        return explanation_text(election, name_of)
+    delays = [_delay_name(delay, name_of) for delay in _main_delays(delays_of(election))]
+    if not delays:
+        return f"{start}."
+    return f"{start}. Main delay{plural_s(len(delays))}: {'; '.join(delays)}."
+
+
+def _delay_name(delay: ElectionDelay, name_of: NodeNames) -> str:
+    node = "a member" if delay.node is None else name_of(delay.node)
+    return _DELAY_NAMES[delay.kind].format(node=node, terms=_terms_text(delay.terms))
 
 
 def shared_explanations(elections: Mapping[int, Election], name_of: NodeNames) -> dict[tuple[int, ...], str]:

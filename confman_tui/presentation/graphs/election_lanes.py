@@ -85,7 +85,7 @@ class LaneMark(msgspec.Struct, frozen=True):
     term: int | None
     """The term to print after the glyph, where there is room."""
     row: int
-    """The index of the mark's event in `Election.events`, and in the picture's rows."""
+    """The index of the mark's event: in `Election.events` at first, and in a picture among its rows."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import msgspec
 
@@ -12,15 +12,15 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted, seconds
 from confman_tui.elections.election import Election
-from confman_tui.elections.events import ElectionEvent, ElectionEventKind
+from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.record.phases import ElectionPhase, phases_of
 from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPhaseKind
 from confman_tui.elections.record.shown_events import with_shown_events
 from confman_tui.elections.record.times import origin_text, times_of
 from confman_tui.elections.text.details import detail_sentences, what_to_try_text
-from confman_tui.elections.text.explanation import downtime_start_text, explanation_text, is_only_stall
+from confman_tui.elections.text.explanation import explanation_without_times, is_only_stall
 from confman_tui.elections.text.of_diagnosis import evidence_text, unusual_line_text
-from confman_tui.elections.text.of_events import election_event_text, hidden_votes_text
+from confman_tui.elections.text.of_events import hidden_votes_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.graphs.election_lanes import (
     FAULT_UNDONE_SYMBOL,
@@ -29,32 +29,16 @@ from confman_tui.presentation.graphs.election_lanes import (
     LaneState,
     MarkSymbol,
     node_lane,
-    symbol_of,
     writes_lane,
 )
+from confman_tui.presentation.graphs.election_rows import ElectionRow as ElectionRow
+from confman_tui.presentation.graphs.election_rows import election_rows
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.timeline.incident_text import election_cause_text, stalled_writes_text
 
 _MARGIN_SHARE = 0.05
 """The time range exceeds the events by this share on each side, to show the states before and after them."""
 _MIN_RANGE_S = 0.01
-_USUAL_RAMP_S = 1.0
-"""Throughput that is back this soon after the first write is not worth a note."""
-
-
-class ElectionRow(msgspec.Struct, frozen=True):
-    """An event as the cells of a list."""
-
-    time: str
-    node: str
-    """Empty for the first write."""
-    glyph: str
-    """Empty if the event has no mark."""
-    text: str
-    source: str
-    line: str
-    """The log line, which is a server's text; empty for other sources."""
-    event: ElectionEvent
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,8 +50,8 @@ class ElectionPicture:
     explanation: str
     advice: str
     """Shown right after the explanation."""
-    times: str
-    """Such as ``From the fault: elected 2.43 s · serving 2.51 s · first write 2.61 s``."""
+    origin: str
+    """The moment from which the times count, such as ``the fault``."""
     details: tuple[str, ...]
     """Sentences on the circumstances, such as why the winner won."""
     notes: tuple[str, ...]
@@ -115,7 +99,9 @@ def election_picture(
     elapsed_s = None if now is None else max(0.0, now - election.origin)
     shown = with_shown_events(election)
     start_s, end_s = _time_range(shown, elapsed_s)
+    rows = election_rows(shown, name_of)
     lanes = [node_lane(shown, node, name_of(node), start_s, end_s) for node in _nodes(election)]
+    lanes = [_with_marks_pointing_at(rows, lane, shown) for lane in lanes]
     title_parts: tuple[str, ...] = (
         f"{'Leader stall' if is_only_stall(election) else 'Election'} {number:,} of {count:,}",
         _leaders_text(election, name_of, is_ongoing=now is not None),
@@ -125,27 +111,34 @@ def election_picture(
     )
     if election.is_restart:
         title_parts = (title_parts[0], "restart", _leader_after_restart_text(election, name_of))
-    explanation = explanation_text(election, name_of) or election_cause_text(election, name_of)
+    explanation = explanation_without_times(election, name_of) or election_cause_text(election, name_of)
     lines = () if election.diagnosis is None else election.diagnosis.unusual_lines
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
         explanation=explanation,
         advice=f"→ {advice}" if (advice := what_to_try_text(election)) else "",
-        times=_times_text(election),
-        details=tuple(detail_sentences(election, name_of)),
-        notes=tuple(filter(None, _notes(election, explanation, name_of))),
+        origin=origin_text(election),
+        details=tuple(detail_sentences(election, name_of, with_times=False)),
+        notes=tuple(filter(None, _notes(election, name_of))),
         hidden_votes=hidden_votes_text(election, name_of) if now is None else "",
         start_s=start_s,
         end_s=end_s,
         lanes=(*lanes, writes_lane(election, start_s, end_s)),
         phases=phases_of(election),
-        rows=tuple(_row(event, election, name_of) for event in shown.events),
+        rows=tuple(rows),
         unusual_lines=tuple(dict.fromkeys(unusual_line_text(line, name_of) for line in lines)),
     )
 
 
 def phase_text(phase: ElectionPhase) -> str:
     return f"{phase.kind.value} {seconds(phase.seconds)}"
+
+
+def _with_marks_pointing_at(rows: Sequence[ElectionRow], lane: ElectionLane, shown: Election) -> ElectionLane:
+    """Turn each mark's index among the events into that among the rows, which have other times between them."""
+    row_of_event = {id(row.event): index for index, row in enumerate(rows)}
+    marks = (msgspec.structs.replace(mark, row=row_of_event[id(shown.events[mark.row])]) for mark in lane.marks)
+    return replace(lane, marks=tuple(marks))
 
 
 def _nodes(election: Election) -> list[str]:
@@ -205,14 +198,7 @@ def _stall_text(election: Election) -> str:
     return "" if is_usual else str(stall)
 
 
-def _times_text(election: Election) -> str:
-    times = times_of(election)
-    steps = {"elected": times.elected_s, "serving": times.serving_s, "first write": times.first_write_s}
-    text = " · ".join(f"{name} {seconds(at_s)}" for name, at_s in steps.items() if at_s is not None)
-    return text and f"From {origin_text(election)}: {text}"
-
-
-def _notes(election: Election, explanation: str, name_of: NodeNames) -> Iterator[str]:
+def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
     diagnosis = election.diagnosis
     if (
         diagnosis is not None
@@ -220,41 +206,11 @@ def _notes(election: Election, explanation: str, name_of: NodeNames) -> Iterator
         and not (election.fault or election.is_restart or diagnosis.is_unknown)
     ):
         yield f"Evidence: {evidence_text(diagnosis, name_of)}."
-    if (start := downtime_start_text(election)) and start not in explanation:
-        yield f"{start}."
     if election.has_others_stall and election.stalled_users:
         yield "Users were stalled meanwhile, but their longest stall did not begin with this election."
-    elif election.stuck_writes:
-        yield _sentence(stalled_writes_text(election, name_of))
-    yield from _notes_on_throughput(election)
+    elif election.stuck_writes and not _stall_text(election):
+        yield f"{stalled_writes_text(election, name_of)}."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:
         yield f"Left out: {counted(left_out, 'event')} from the middle of this election."
-
-
-def _notes_on_throughput(election: Election) -> Iterator[str]:
-    usual_s = (election.first_write_s or 0.0) + _USUAL_RAMP_S
-    if election.recover90_s is not None and election.recover90_s > usual_s:
-        missed = round(election.writes_missed or 0.0)
-        cost = f"; about {counted(missed, 'write')} missed" if missed else ""
-        yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}{cost}."
-    elif election.recover90_at_least_s is not None and election.recover90_at_least_s > usual_s:
-        yield f"Throughput was not back at 90 % after {seconds(election.recover90_at_least_s)}."
-
-
-def _sentence(text: str) -> str:
-    return f"{text[:1].upper()}{text[1:]}."
-
-
-def _row(event: ElectionEvent, election: Election, name_of: NodeNames) -> ElectionRow:
-    symbol = symbol_of(event)
-    return ElectionRow(
-        time=f"{event.at_s:z.2f} s",
-        node="" if event.node is None else name_of(event.node),
-        glyph="" if symbol is None else symbol.glyph,
-        text=election_event_text(event, election, name_of),
-        source=event.source.value,
-        line=event.line,
-        event=event,
-    )

@@ -12,7 +12,7 @@ class ElectionActions(BaseApp):
         self._open_election(ElectionScreen())
 
     def on_election_chosen(self, message: ElectionChosen) -> None:
-        self._open_election(ElectionScreen(message.origin, message.saved_run))
+        self._open_election(ElectionScreen(message.origin, message.saved_run, message.saved_history))
 
     def on_band_clicked(self, message: BandClicked) -> None:
         if (election := message.election_of(self.state)) is not None:

@@ -32,6 +32,7 @@ SPAN_GLYPHS = {
     LaneState.UNKNOWN: " ",
 }
 MAX_NAME_WIDTH = 16
+_NOTHING_KNOWN = {LaneState.UNKNOWN, None}
 _MOVABLE_MARKS = (
     ElectionEventKind.CAMPAIGN,
     ElectionEventKind.VOTE,
@@ -39,7 +40,7 @@ _MOVABLE_MARKS = (
     ElectionEventKind.STEP_DOWN,
 )
 
-_Cell = tuple[str, str]
+StyledCell = tuple[str, str]
 """A glyph and its style."""
 
 
@@ -75,7 +76,7 @@ def short_name(name: str) -> str:
     return keep_end(clean(name), MAX_NAME_WIDTH)
 
 
-def _joined(cells: Sequence[_Cell]) -> Content:
+def joined_cells(cells: Sequence[StyledCell]) -> Content:
     runs = groupby(cells, key=lambda cell: cell[1])
     return Content.assemble(*(("".join(glyph for glyph, _ in run), style) for style, run in runs))
 
@@ -84,22 +85,23 @@ class LaneDrawing:
     """The picture at one width."""
 
     def __init__(self, picture: ElectionPicture, width: int, theme: ThemeStyles) -> None:
-        self._picture = picture
+        self.picture = picture
         self._width = width
         self._theme = theme
-        self._indent = max(cell_len(short_name(lane.label)) for lane in picture.lanes) + len(GAP)
-        self._columns = max(1, width - self._indent)
+        self.indent = max(cell_len(short_name(lane.label)) for lane in picture.lanes) + len(GAP)
+        self.columns = max(1, width - self.indent)
         self._states = [self._states_by_column(lane) for lane in picture.lanes]
         self._marks = [self._marks_by_column(lane) for lane in picture.lanes]
 
-    def _column(self, at_s: float) -> int:
-        return max(0, min(self._columns - 1, int(self._picture.share(at_s) * self._columns)))
+    def column_of(self, at_s: float) -> int:
+        return max(0, min(self.columns - 1, int(self.picture.share(at_s) * self.columns)))
 
-    def _states_by_column(self, lane: ElectionLane) -> list[LaneState]:
-        states = [LaneState.UNKNOWN] * self._columns
+    def _states_by_column(self, lane: ElectionLane) -> list[LaneState | None]:
+        """Return None for the columns before and after the lane, which only the graphs use."""
+        states: list[LaneState | None] = [None] * self.columns
         for span in lane.spans:
-            first = self._column(span.start_s)
-            states[first:] = [span.state] * (self._columns - first)
+            for column in range(self.column_of(span.start_s), self.column_of(span.end_s) + 1):
+                states[column] = span.state
         return states
 
     def _marks_by_column(self, lane: ElectionLane) -> dict[int, tuple[str, LaneMark]]:
@@ -112,7 +114,7 @@ class LaneDrawing:
         taken: dict[int, tuple[str, LaneMark]] = {}
         campaign_terms = {mark.term for mark in lane.marks if mark.kind is ElectionEventKind.CAMPAIGN}
         for mark in sorted(lane.marks, key=lambda mark: (-mark.symbol.priority, -mark.row)):
-            column = self._column(mark.at_s)
+            column = self.column_of(mark.at_s)
             label = mark.symbol.glyph
             if mark.term is not None and (mark.kind is ElectionEventKind.CAMPAIGN or mark.term not in campaign_terms):
                 label += str(mark.term)
@@ -123,7 +125,7 @@ class LaneDrawing:
                 occupied = [at for at, (_, owner) in taken.items() if owner is other]
                 places.insert(1, (occupied[0] - len(label) if mark.row < other.row else occupied[-1] + 1, label))
             for first, text in places:
-                if all(0 <= at < self._columns and at not in taken for at in range(first, first + len(text))):
+                if all(0 <= at < self.columns and at not in taken for at in range(first, first + len(text))):
                     taken.update((at, (character, mark)) for at, character in enumerate(text, first))
                     break
         return taken
@@ -131,42 +133,41 @@ class LaneDrawing:
     def lanes(self, selected_row: int | None = None) -> list[Content]:
         """Return a line for each lane, in which the place of the selected event is highlighted."""
         theme = self._theme
-        span_cells = {state: (glyph, _span_style(state, theme)) for state, glyph in SPAN_GLYPHS.items()}
-        selected = None if selected_row is None else self._picture.rows[selected_row].event
+        span_cells: dict[LaneState | None, StyledCell] = {None: (" ", "")}
+        for state, glyph in SPAN_GLYPHS.items():
+            span_cells[state] = (glyph, _span_style(state, theme))
+        selected = None if selected_row is None else self.picture.rows[selected_row].event
         lines = []
-        for lane, states, marks in zip(self._picture.lanes, self._states, self._marks, strict=True):
+        for lane, states, marks in zip(self.picture.lanes, self._states, self._marks, strict=True):
             cells = [span_cells[state] for state in states]
-            if set(states) == {LaneState.UNKNOWN} and not marks:
-                cells = [(character, theme.dim) for character in pad(LaneState.UNKNOWN, self._columns)]
+            if set(states) <= _NOTHING_KNOWN and not marks:
+                cells = [(character, theme.dim) for character in pad(LaneState.UNKNOWN, self.columns)]
             for column, (character, mark) in marks.items():
                 cells[column] = (character, mark_style(mark.kind, theme))
             if selected is not None and selected.node == lane.node:
                 own_columns = [column for column, (_, mark) in marks.items() if mark.row == selected_row]
-                for column in own_columns or [self._column(selected.at_s)]:
+                for column in own_columns or [self.column_of(selected.at_s)]:
                     cells[column] = (cells[column][0], f"{cells[column][1]} reverse")
-            lines.append(Content.assemble((pad(short_name(lane.label), self._indent), theme.text), _joined(cells)))
+            lines.append(Content.assemble((pad(short_name(lane.label), self.indent), theme.text), joined_cells(cells)))
         return lines
 
     def phase_list(self) -> list[Content]:
         """Return the phases' names and lengths, not to scale."""
-        phases = self._picture.phases
-        text = " + ".join(map(phase_text, phases))
-        if len(phases) > 1:
-            text += f" = {phases[-1].end_s:.2f} s"
-        indent = " " * max(0, min(self._indent, self._width - len(text)))
+        text = " + ".join(map(phase_text, self.picture.phases))
+        indent = " " * max(0, min(self.indent, self._width - len(text)))
         return [Content.assemble(indent, (line, self._theme.text)) for line in wrap(text, self._width, 2)]
 
     def phase_ruler(self) -> list[Content]:
         """Return the phases to scale. Those that are too short for their label are named in a second line."""
-        phases = self._picture.phases
+        phases = self.picture.phases
         if not phases:
             return []
         theme = self._theme
-        cells = [(" ", "")] * self._columns
+        cells = [(" ", "")] * self.columns
         unlabelled = []
         for phase in phases:
-            first = self._column(phase.start_s)
-            last = self._column(phase.end_s)
+            first = self.column_of(phase.start_s)
+            last = self.column_of(phase.end_s)
             cells[first : last + 1] = [("─", theme.disabled)] * (last + 1 - first)
             cells[first] = ("┴", theme.disabled)
             label = f" {phase_text(phase)} "
@@ -175,9 +176,9 @@ class LaneDrawing:
                 cells[start : start + len(label)] = [(character, theme.text) for character in label]
             else:
                 unlabelled.append(phase)
-        cells[self._column(phases[0].start_s)] = ("└", theme.disabled)
-        cells[self._column(phases[-1].end_s)] = ("┘", theme.disabled)
-        return [Content.assemble(" " * self._indent, _joined(cells)), *self._labels_below(unlabelled)]
+        cells[self.column_of(phases[0].start_s)] = ("└", theme.disabled)
+        cells[self.column_of(phases[-1].end_s)] = ("┘", theme.disabled)
+        return [Content.assemble(" " * self.indent, joined_cells(cells)), *self._labels_below(unlabelled)]
 
     def _labels_below(self, phases: Sequence[ElectionPhase]) -> list[Content]:
         """Put each label as near to its phase's start as the other labels allow."""
@@ -187,7 +188,7 @@ class LaneDrawing:
         text = ""
         for index, phase in enumerate(phases):
             rightmost = self._width - len(GAP.join(labels[index:]))
-            text = text.ljust(min(self._indent + self._column(phase.start_s), rightmost)) + labels[index] + GAP
+            text = text.ljust(min(self.indent + self.column_of(phase.start_s), rightmost)) + labels[index] + GAP
         return [Content.assemble((text.rstrip(), self._theme.text))] if text else []
 
     def legend(self) -> list[Content]:
@@ -196,16 +197,16 @@ class LaneDrawing:
         kinds = {mark.symbol: mark.kind for marks in self._marks for _, mark in marks.values()}
         entries = [
             (symbol.glyph, mark_style(kinds[symbol], theme), symbol.label)
-            for symbol in self._picture.legend_symbols
+            for symbol in self.picture.legend_symbols
             if symbol in kinds
         ]
-        drawn: set[LaneState] = set()
+        drawn: set[LaneState | None] = set()
         for states, marks in zip(self._states, self._marks, strict=True):
-            if marks or set(states) != {LaneState.UNKNOWN}:
+            if marks or not set(states) <= _NOTHING_KNOWN:
                 drawn.update(state for column, state in enumerate(states) if column not in marks)
         entries += [
             (SPAN_GLYPHS[state].strip() or "blank:", _span_style(state, theme), state.value)
-            for state in self._picture.legend_states
+            for state in self.picture.legend_states
             if state in drawn and state not in (LaneState.WRITES, LaneState.LEADER, LaneState.FOLLOWER)
         ]
         pieces = (Content.assemble((glyph, style), (f" {label}", theme.dim)) for glyph, style, label in entries)

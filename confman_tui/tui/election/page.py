@@ -2,7 +2,7 @@
 
 Title, explanation and lanes stay at the top, the notes at the bottom, and the list of events scrolls between them. What
 would leave the list too few rows moves to the list's end, so that everything can be reached: with nine nodes at 80×24,
-that is the notes and the legend.
+that is the notes and the legend. Rows that the list can spare go to the graphs of the load.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from confman_tui.elections.events import ElectionEventKind
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.lanes import LaneDrawing, mark_style, short_name
+from confman_tui.tui.election.load_graphs import MIN_GRAPH_LINES, ElectionLoad, LoadGraphs
 from confman_tui.tui.text import GAP, MAX_CHARACTERS, clean, fit, pad, wrap
 
 _FEWEST_LIST_ROWS = 2
@@ -25,6 +26,7 @@ _FEW_LIST_ROWS = 5
 _ENOUGH_LIST_ROWS = 8
 _MANY_LIST_ROWS = 16
 _TALL_PANE = 32
+_LIST_SHARE_BESIDE_GRAPHS = 0.3
 _MAX_PARAGRAPH_WIDTH = 130
 _MIN_LOG_LINE_WIDTH = 70
 """The log lines are shown beside their events if this many columns are left."""
@@ -62,6 +64,12 @@ class _RowBudget:
         self.rows -= len(lines)
         return lines
 
+    def take_spare(self, list_rows: int) -> int:
+        """Take all rows but ``list_rows``, or those that the list needs, and return their number."""
+        spare = self.rows - min(list_rows, self._event_rows + len(self.overflow))
+        self.rows -= spare
+        return spare
+
     def take_or_list(self, lines: list[Content], list_rows: int) -> list[Content]:
         taken = self.take_if_free(lines, list_rows)
         if not taken:
@@ -70,10 +78,16 @@ class _RowBudget:
 
 
 def election_page(
-    picture: ElectionPicture, events: list[ListLine], cursor: int, width: int, height: int, theme: ThemeStyles
+    picture: ElectionPicture,
+    events: list[ListLine],
+    cursor: int,
+    width: int,
+    height: int,
+    theme: ThemeStyles,
+    load: ElectionLoad | None = None,
 ) -> ElectionPage:
     """Arrange the picture around ``events``, its `event_lines`."""
-    drawing = LaneDrawing(picture, width, theme)
+    drawing = LaneDrawing(picture if load is None else load.widen(picture), width, theme)
     title = _title_lines(picture, width, theme)
     if height >= _TALL_PANE:
         title.insert(0, Content())
@@ -85,7 +99,6 @@ def election_page(
         logged += budget.take_or_list(_paragraph([text], width, theme.warn), _FEW_LIST_ROWS - 1)
     phases = budget.take_if_free(drawing.phase_ruler(), _ENOUGH_LIST_ROWS + 5) if lanes else []
     phases = phases or budget.take_or_list(drawing.phase_list(), _FEWEST_LIST_ROWS)
-    times = budget.take_or_list(_paragraph([picture.times], width, theme.text), _FEW_LIST_ROWS - 1)
     details = budget.take_or_list(_paragraph(picture.details, width, theme.text), _FEW_LIST_ROWS - 1)
     advice = budget.take_or_list(_paragraph([picture.advice], width, theme.text), _FEW_LIST_ROWS - 1)
     legend = budget.take_or_list(drawing.legend(), _FEW_LIST_ROWS - 1)
@@ -94,10 +107,16 @@ def election_page(
     notes = budget.take_or_list(_paragraph(picture.notes, width, theme.dim), _MANY_LIST_ROWS)
     gap_above_notes = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     gap_above_list = budget.take_if_free([Content()], _MANY_LIST_ROWS)
+    graphs = []
+    if load is not None:
+        graph_lines = budget.take_spare(max(_FEW_LIST_ROWS - 1, int(_LIST_SHARE_BESIDE_GRAPHS * height)))
+        if graph_lines < MIN_GRAPH_LINES or not lanes:  # the lanes then get the whole width
+            return election_page(picture, events, cursor, width, height, theme)
+        graphs = LoadGraphs(load, drawing, theme).lines(graph_lines)
     overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
     texts = [*title, *explanation, *logged, *details, *advice]
     return ElectionPage(
-        above=[*texts, *gap_above_lanes, *lanes, *phases, *times, *legend, *gap_above_list],
+        above=[*texts, *gap_above_lanes, *lanes, *phases, *legend, *graphs, *gap_above_list],
         listed=[*events, *overflow],
         list_rows=max(1, budget.rows),
         below=[*gap_above_notes, *hidden_votes, *notes],

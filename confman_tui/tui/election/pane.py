@@ -12,6 +12,7 @@ from confman_tui.core.text.numbers import counted
 from confman_tui.elections.events import ElectionEvent
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.election.load_graphs import ElectionLoad
 from confman_tui.tui.election.page import ElectionPage, ListLine, election_page, event_lines
 from confman_tui.tui.text import wrap
 from confman_tui.tui.widgets.lines import Lines
@@ -26,6 +27,7 @@ class ElectionPane(Lines):
     def __init__(self) -> None:
         super().__init__(id="election")
         self.picture: ElectionPicture | None = None
+        self.load: ElectionLoad | None = None
         self.list_rows = 1
         self._placeholder = ""
         self._cursor = 0
@@ -56,6 +58,11 @@ class ElectionPane(Lines):
             self._cursor = next((at for at, row in enumerate(picture.rows) if row.event == selected), self._cursor)
         self.redraw()
 
+    def show_load(self, load: ElectionLoad | None) -> None:
+        if load != self.load:
+            self.load = load
+            self.redraw()
+
     def move_cursor(self, entries: int) -> None:
         self._cursor = max(0, min(self._last_entry, self._cursor + entries))
         self.redraw()
@@ -75,29 +82,31 @@ class ElectionPane(Lines):
             self.post_message(self.EventClicked())
 
     def whole_text(self) -> str:
-        """Return all that the pane has, including what is scrolled out of view."""
+        """Return all that the pane has, including what is scrolled out of view, but without the graphs."""
         if self.picture is None:
             return self._placeholder
-        page = self._page(self.picture, self.content_size.width, _UNLIMITED_HEIGHT, self.theme_styles)
+        page = self._page(self.picture, self.content_size.width, _UNLIMITED_HEIGHT, self.theme_styles, load=None)
         lines = [*page.above, *(line.content for line in page.listed), *page.below]
         return "\n".join(line.plain.rstrip() for line in lines).strip()
 
-    def _page(self, picture: ElectionPicture, width: int, height: int, theme: ThemeStyles) -> ElectionPage:
+    def _page(
+        self, picture: ElectionPicture, width: int, height: int, theme: ThemeStyles, load: ElectionLoad | None
+    ) -> ElectionPage:
         # An ongoing election is drawn several times a second, mostly with the same events.
         inputs = (picture.rows, width, theme.dark)
         if inputs != self._event_lines_inputs:
             self._event_lines_inputs = inputs
             self._event_lines = event_lines(picture, width, theme)
-        return election_page(picture, self._event_lines, self._cursor, width, height, theme)
+        return election_page(picture, self._event_lines, self._cursor, width, height, theme, load)
 
     def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         if self.picture is None:
             self._entry_by_row = {}
             return [Content.assemble((line, theme.text)) for line in ("", *wrap(self._placeholder, width, height))]
-        page = self._page(self.picture, width, height, theme)
+        page = self._page(self.picture, width, height, theme, self.load)
         visible = self._scroll_to_cursor(page)
         self._entry_by_row = {row: line.entry for row, line in enumerate(visible, len(page.above) + 1)}
-        lines = [*page.above, self._list_heading(page, len(self.picture.rows), width, theme)]
+        lines = [*page.above, self._list_heading(page, self.picture, width, theme)]
         for line in visible:
             content = line.content
             if line.entry == self._cursor:
@@ -115,12 +124,15 @@ class ElectionPane(Lines):
         self._first_visible = max(0, min(first, selected[0], len(page.listed) - page.list_rows))
         return page.listed[self._first_visible : self._first_visible + page.list_rows]
 
-    def _list_heading(self, page: ElectionPage, events: int, width: int, theme: ThemeStyles) -> Content:
-        parts = [counted(events, "event", grouped=False)]
+    def _list_heading(self, page: ElectionPage, picture: ElectionPicture, width: int, theme: ThemeStyles) -> Content:
+        parts = [counted(len(picture.rows), "event", grouped=False)]
         if self._first_visible:
             parts.append(f"↑ {counted(self._first_visible, 'more row', grouped=False)}")
         if (below := len(page.listed) - self._first_visible - page.list_rows) > 0:
             parts.append(f"↓ {counted(below, 'more row', grouped=False)}")
+        origin = f", timed from {picture.origin}"
+        if len(" · ".join(parts) + origin) + len("─  ") <= width:
+            parts[0] += origin
         text = f" {' · '.join(parts)} "
         return Content.assemble(
             ("─", theme.disabled), (text, theme.text), ("─" * (width - len(text) - 1), theme.disabled)

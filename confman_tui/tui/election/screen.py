@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import ClassVar, Protocol, cast
 
@@ -22,6 +22,7 @@ from confman_tui.presentation.graphs.election_lanes import with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture, number_and_count
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH
+from confman_tui.tui.election.load_graphs import ElectionLoad
 from confman_tui.tui.election.pane import ElectionPane
 from confman_tui.tui.keys.availability import FAULT_ACTIONS
 from confman_tui.tui.keys.hints import KeyHint
@@ -32,6 +33,7 @@ from confman_tui.tui.screens.node_logs import EventLineDialog
 from confman_tui.tui.state.event_log import fault_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
 
@@ -79,16 +81,23 @@ class ElectionHost(DialogHost, Protocol):
 
 class ElectionScreen(Dialog[None]):
     """Shows the election that began at ``origin``, or the latest. While it shows the latest, it follows each new one.
-    With a ``saved_run`` it shows that run's elections, and has nothing of the present cluster."""
+    With a ``saved_run`` it shows that run's elections, and has nothing of the present cluster; ``saved_history``
+    returns that run's load once it has been read."""
 
     BINDINGS: ClassVar[list[BindingType]] = [*_OWN_KEYS]
 
-    def __init__(self, origin: float | None = None, saved_run: UiState | None = None) -> None:
+    def __init__(
+        self,
+        origin: float | None = None,
+        saved_run: UiState | None = None,
+        saved_history: Callable[[], History | None] = lambda: None,
+    ) -> None:
         super().__init__()
         self.pane = ElectionPane()
         self.election: Election | None = None
         self._chosen_origin = origin
         self._saved_run = saved_run
+        self._saved_history = saved_history
         self._header = Header()
         self._last_fault = Static(id="last-fault", markup=False)
         self._last_fault_text = ""
@@ -125,6 +134,7 @@ class ElectionScreen(Dialog[None]):
             self._chosen_origin = None
         if elections:
             self._show_election(elections[index], *number_and_count(elections, index), frame.now)
+            self._show_load(frame.history if self._saved_run is None else self._saved_history())
         else:
             self.election = None
             self._last_drawn_inputs = None
@@ -163,6 +173,12 @@ class ElectionScreen(Dialog[None]):
             lanes = (with_present_state(lane, election, state.view, state.open_downtime) for lane in picture.lanes)
             picture = replace(picture, lanes=tuple(lanes))
         self.pane.show(picture, is_update=is_update)
+
+    def _show_load(self, history: History | None) -> None:
+        load = None
+        if history is not None and self.election is not None and self.pane.picture is not None:
+            load = ElectionLoad.around(self.election, self.pane.picture, history)
+        self.pane.show_load(load)
 
     def _placeholder(self, shared_hints: list[KeyHint]) -> str:
         if self._has_election_ahead():

@@ -50,6 +50,7 @@ from confman_tui.tui.screens.series_curves import SeriesDialog
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.text import clean
+from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
 GRAPH_ROWS, LOW_GRAPH_ROWS = 8, 5
@@ -126,11 +127,14 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
     def saved_elections(self) -> UiState:
         return UiState({}, names=self._names, elections=list(self.elections))
 
+    def saved_history(self) -> History | None:
+        return None if self.graph_data is None else self.graph_data.history
+
     def on_band_clicked(self, message: BandClicked) -> None:
         message.stop()
         saved = self.saved_elections()
         if (election := message.election_of(saved)) is not None:
-            self.post_message(ElectionChosen(election.origin, saved))
+            self.post_message(ElectionChosen(election.origin, saved, self.saved_history))
 
     def action_zoom(self, zoom_in: bool) -> None:
         if self._window.zoom_in() if zoom_in else self._window.zoom_out():
@@ -194,7 +198,24 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
 class SavedDrillDialog(RoundsDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         super().__init__(initial_ui_state(run), renderer)
-        self.saved_run, self.run_actions = run, actions
+        self.saved_run = run
+        self.run_actions = actions
+        self._history: History | None = None
+        self._stop = Stop()
+
+    def on_mount(self) -> None:
+        self.run_worker(self._load_history(), group="course", exclusive=True)
+
+    def on_unmount(self) -> None:
+        self._stop.set()
+
+    async def _load_history(self) -> None:
+        run = self.saved_run
+        found = await in_daemon_thread(lambda: load_graph_data(run.stored, run.result, self._stop), "saved run")
+        self._history = found.history
+
+    def saved_history(self) -> History | None:
+        return self._history
 
     def saved_elections(self) -> UiState:
         load = self.saved_run.result

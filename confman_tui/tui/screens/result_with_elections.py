@@ -13,6 +13,7 @@ from confman_tui.tui.keys.border import border_line
 from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import ResultDialog
 from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.time_series.store import History
 
 
 class ResultWithElections(ResultDialog):
@@ -23,6 +24,10 @@ class ResultWithElections(ResultDialog):
         """Return a state with the elections of a saved run; None if they are this session's."""
         return None
 
+    def saved_history(self) -> History | None:
+        """Return the load of the `saved_elections`; None if it is not at hand, or not yet."""
+        return None
+
     def offer_elections(self, elections: Sequence[Election]) -> None:
         self.elections = elections
         if elections:
@@ -31,4 +36,4 @@ class ResultWithElections(ResultDialog):
 
     def action_election(self) -> None:
         if self.elections:
-            self.post_message(ElectionChosen(self.elections[-1].origin, self.saved_elections()))
+            self.post_message(ElectionChosen(self.elections[-1].origin, self.saved_elections(), self.saved_history))

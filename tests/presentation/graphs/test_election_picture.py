@@ -1,5 +1,6 @@
 """An election's picture shows what was observed, and the rest as unknown."""
 
+import re
 from itertools import pairwise
 
 import pytest
@@ -88,8 +89,27 @@ def test_the_margin_of_error_is_not_drawn_as_writes_after_the_fault():
 def test_downtime_that_began_long_before_fills_the_start_of_the_lane():
     election = plain_election(without_writes_s=61.45)
     assert states(election)["writes"] == ["write downtime", "writes succeed"]
-    assert picture_of(election).notes[0] == "Write downtime began about 60.00 s before the fault."
-    assert not any("began" in note for note in picture_of(plain_election()).notes)
+    first = picture_of(election).rows[0]
+    assert (first.time, first.text) == ("-60.00 s", "write downtime begins about now")
+    assert not any("begins" in row.text for row in picture_of(plain_election()).rows)
+
+
+def test_only_downtime_and_stall_are_outside_the_phases_and_the_list():
+    election = plain_election(without_writes_s=61.45, client_stall_s=7.0, stalled_users=3, recover90_s=9.0)
+    picture = picture_of(election)
+    texts = " ".join((*picture.title_parts, picture.explanation, *picture.details, *picture.notes))
+    assert re.findall(r"[\d.]+(?: ± [\d.]+)? s\b", texts)[1:] == ["7.00 s"]
+    assert (picture.rows[-1].time, picture.rows[-1].text[:26]) == ("9.00 s", "throughput is back at 90 %")
+    for lane in picture.lanes:
+        assert all(picture.rows[mark.row].event.kind is mark.kind for mark in lane.marks)
+
+
+def test_an_election_of_an_early_release_has_its_steps_in_the_list():
+    rows = picture_of(plain_election(events=(), serving_s=1.4)).rows
+    assert [(row.time, row.text) for row in rows[:2]] == [
+        ("1.40 s", "serves as the leader"),
+        ("1.45 s", "first write acknowledged"),
+    ]
 
 
 @pytest.mark.parametrize(

@@ -98,7 +98,7 @@ def test_a_crowded_election_fits_and_loses_nothing(width, height):
     lines = [*page.above, *(line.content for line in page.listed), *page.below]
     assert max(line.cell_length for line in lines) <= width
     text = " ".join(" ".join(line.plain for line in lines).split())
-    for expected in (picture.explanation, picture.advice, picture.times, picture.hidden_votes, *picture.notes):
+    for expected in (picture.explanation, picture.advice, picture.hidden_votes, *picture.notes):
         assert text.count(expected) == 1, expected
     for expected in (
         "node-9",

@@ -178,6 +178,7 @@ async def test_its_election_opens_by_key_and_band_without_the_present_clusters_k
         await board.press("W", "k")
         await board.app.workers.wait_for_complete()
         assert "Election 1 of 1" in board.text()
+        assert "╵0 s" in board.text(), "the time axis of the run's graphs"
         assert not board.asked("cause_fault")
         await board.press("escape")
         await board.pilot.click(offset=band)
