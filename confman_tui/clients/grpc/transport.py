@@ -1,4 +1,15 @@
-"""An asyncio transport for httpx that sends requests written for etcd's JSON gateway over gRPC."""
+"""An asyncio transport for httpx that sends requests written for etcd's JSON gateway over gRPC.
+
+The caller sends HTTP and JSON, and gets HTTP and JSON back. In between:
+
+- a `Route` translates one path's requests and responses between JSON and protobuf;
+- a `Channel` speaks HTTP/2 without doing any I/O. It collects the response's bytes in ``body``, and its ``status`` is
+  None until the call has ended;
+- an `_Http2Connection` joins a channel to a socket. It carries one call at a time, and is kept for reuse afterwards.
+
+Most responses are returned whole, when their call ends. A stream, such as a watch, and a large range are returned
+early, with a `_StreamedBody` that goes on reading.
+"""
 
 from __future__ import annotations
 
@@ -23,6 +34,8 @@ STREAMING_THRESHOLD_BYTES: Final = MB
 
 
 class _Http2Connection(asyncio.Protocol):
+    """Feeds a socket's data to its `Channel`, and wakes the task that waits in `wait_for_data`."""
+
     _transport: asyncio.Transport
 
     def __init__(self) -> None:
@@ -30,6 +43,7 @@ class _Http2Connection(asyncio.Protocol):
         self.failure: Exception | None = None
         self._data_or_failure_arrived = asyncio.Event()
         self._paused = False
+        """Whether the socket is not read until the caller has consumed what has arrived."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
@@ -39,7 +53,8 @@ class _Http2Connection(asyncio.Protocol):
         if self.failure is not None:
             return
         try:
-            self.send(self.channel.receive(data))
+            frames_in_reply = self.channel.receive(data)
+            self.send(frames_in_reply)
         except GrpcError as error:
             self.close(error)
             return
@@ -74,6 +89,7 @@ class _Http2Connection(asyncio.Protocol):
 
 @contextmanager
 def _httpx_errors() -> Iterator[None]:
+    """Raise a failure of the connection or the protocol as the error that httpx's own transports would raise."""
     try:
         yield
     except (InterruptedCallError, OSError) as error:
@@ -83,24 +99,31 @@ def _httpx_errors() -> Iterator[None]:
 
 
 class _StreamedBody(httpx.AsyncByteStream):
+    """The body of a response whose call is still going on."""
+
     def __init__(
-        self, connection: _Http2Connection, read_part: Callable[[Channel], bytes], on_close: Callable[[], None]
+        self, connection: _Http2Connection, take_json: Callable[[Channel], bytes], on_close: Callable[[], None]
     ) -> None:
-        self._connection, self._read_next_part, self._release = connection, read_part, on_close
+        """``take_json`` removes what it can translate from the channel's body, and returns that as JSON."""
+        self._connection = connection
+        self._take_json = take_json
+        self._on_close = on_close
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         channel = self._connection.channel
         with _httpx_errors():
             while True:
-                ended = channel.status is not None
-                if part := self._read_next_part(channel):
+                # Checked first: the call may end during the yield, and its last data must still be taken then.
+                has_ended = channel.status is not None
+                part = self._take_json(channel)
+                if part:
                     yield part
-                if ended:
+                if has_ended:
                     return
                 await self._connection.wait_for_data()
 
     async def aclose(self) -> None:
-        self._release()
+        self._on_close()
 
 
 class GrpcTransport(LightTransport):
@@ -118,12 +141,14 @@ class GrpcTransport(LightTransport):
         url = request.url
         if not url.path.startswith("/v3/"):
             return await super().handle_async_request(request)
+        # Without the length, the headers are the same for each request to a path, so that its route can be cached.
         headers = tuple(field for field in request.headers.multi_items() if field[0] != "content-length")
         route = self._cached_route(url.scheme == "https", url.netloc.decode(), url.path, headers)
-        message, origin = route.encode(request.content), origin_of(url)
-        connection = self._take_idle_connection(origin) or await self._connect(
-            request, _Http2Connection, self._http2_tls
-        )
+        message = route.encode(request.content)
+        origin = origin_of(url)
+        connection = self._take_idle_connection(origin)
+        if connection is None:
+            connection = await self._connect(request, _Http2Connection, self._http2_tls)
         try:
             with _httpx_errors():
                 return await self._call(origin, connection, route, message)
@@ -132,28 +157,35 @@ class GrpcTransport(LightTransport):
             raise
 
     async def _call(self, origin: Origin, connection: _Http2Connection, route: Route, message: bytes) -> httpx.Response:
+        """Send the message, and return as soon as there is a response to hand over."""
         channel = connection.channel
-        while not channel.ready:
+        while not channel.ready:  # a new connection waits for the server's settings
             await connection.wait_for_data()
         self.max_streams = channel.max_streams
         connection.send(channel.start(route.headers, message, keep_open=route.streaming))
+
         while channel.status is None:
-            if route.one_reply:
-                if reply := route.take_json_lines(channel):
+            if route.one_reply:  # a stream of which only the first message is wanted, such as a lease's renewal
+                reply = route.take_json_lines(channel)
+                if reply:
                     connection.send(channel.finish())
                     self._release(origin, connection)
                     return httpx.Response(200, stream=httpx.ByteStream(reply))
-            elif (route.streaming and channel.body) or (
-                route.is_range and len(channel.body) > STREAMING_THRESHOLD_BYTES
-            ):
-                more = route.take_json_lines if route.streaming else RangeStreamTranslator(route, channel).next_part
-                return httpx.Response(
-                    200, stream=_StreamedBody(connection, more, lambda: self._release(origin, connection))
-                )
+            elif route.streaming and channel.body:
+                return self._streamed_response(origin, connection, route.take_json_lines)
+            elif route.is_range and len(channel.body) > STREAMING_THRESHOLD_BYTES:
+                return self._streamed_response(origin, connection, RangeStreamTranslator(route, channel).next_part)
             await connection.wait_for_data()
-        status, body = route.response(channel)
+
+        http_status, body = route.response(channel)
         self._release(origin, connection)
-        return httpx.Response(status, stream=httpx.ByteStream(body))
+        return httpx.Response(http_status, stream=httpx.ByteStream(body))
+
+    def _streamed_response(
+        self, origin: Origin, connection: _Http2Connection, take_json: Callable[[Channel], bytes]
+    ) -> httpx.Response:
+        body = _StreamedBody(connection, take_json, on_close=lambda: self._release(origin, connection))
+        return httpx.Response(200, stream=body)
 
     def _take_idle_connection(self, origin: Origin) -> _Http2Connection | None:
         idle = self._idle_grpc_connections.setdefault(origin, [])
@@ -165,6 +197,7 @@ class GrpcTransport(LightTransport):
         return None
 
     def _release(self, origin: Origin, connection: _Http2Connection) -> None:
+        """Keep the connection for the next call, unless it is spent or `aclose` has emptied the pool meanwhile."""
         if connection.channel.reusable and origin in self._idle_grpc_connections:
             self._idle_grpc_connections[origin].append(connection)
         else:
@@ -173,5 +206,6 @@ class GrpcTransport(LightTransport):
     async def aclose(self) -> None:
         await super().aclose()
         while self._idle_grpc_connections:
-            for connection in self._idle_grpc_connections.popitem()[1]:
+            _origin, connections = self._idle_grpc_connections.popitem()
+            for connection in connections:
                 connection.close()

@@ -1,4 +1,8 @@
-"""The columns of the dashboard's table, and which of them fit."""
+"""The columns of the dashboard's table, and which of them fit.
+
+The table lists either the scenarios (`columns_for`) or the steps of a drill or series (`step_columns_for`). Each column
+has a rank. While the line is too wide, the column with the highest rank is dropped; the first column never is.
+"""
 
 from __future__ import annotations
 
@@ -23,30 +27,36 @@ class ScenarioColumn:
 
 
 COLUMNS = (
-    ScenarioColumn("scenario", 18, 0, left_aligned=True),
-    ScenarioColumn("users", 5, 7),
-    ScenarioColumn("time", 11, 1, left_aligned=True),
-    ScenarioColumn("keys", 7, 8),
-    ScenarioColumn("req/s", 7, 0),
-    ScenarioColumn("p50", 6, 4),
-    ScenarioColumn("p95", 6, 6),
-    ScenarioColumn("p99", 6, 2),
-    ScenarioColumn("p99.9", 6, 10),
-    ScenarioColumn("max", 6, 5),
-    ScenarioColumn("requests", 8, 9),
-    ScenarioColumn("failed", 7, 3),
-    ScenarioColumn("lost", 4, 11),
+    ScenarioColumn("scenario", width=18, rank=0, left_aligned=True),
+    ScenarioColumn("users", width=5, rank=7),
+    ScenarioColumn("time", width=11, rank=1, left_aligned=True),
+    ScenarioColumn("keys", width=7, rank=8),
+    ScenarioColumn("req/s", width=7, rank=0),
+    ScenarioColumn("p50", width=6, rank=4),
+    ScenarioColumn("p95", width=6, rank=6),
+    ScenarioColumn("p99", width=6, rank=2),
+    ScenarioColumn("p99.9", width=6, rank=10),
+    ScenarioColumn("max", width=6, rank=5),
+    ScenarioColumn("requests", width=8, rank=9),
+    ScenarioColumn("failed", width=7, rank=3),
+    ScenarioColumn("lost", width=4, rank=11),
 )
-OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("uncorrected", 11, 3)}
+OPEN_LOOP_COLUMNS = {
+    "keys": ScenarioColumn("rate", width=7, rank=2),
+    "p99": ScenarioColumn("uncorrected", width=11, rank=3),
+}
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
-CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
+CHANGE_COLUMN = {"req/s": ScenarioColumn("change", width=8, rank=3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
 _RANKS_WITH_CHANGE = {"p50": 2, "p99": 4}
-"""The change, and the key counts that qualify it, take the place of p99 and not that of p50."""
+"""With the column of the change, these two swap their ranks, so that p99 is dropped to make room and p50 stays."""
+_RANK_OF_NOTABLE_COLUMN = 2
+"""Of the users or the keys, when they show something that the reader would not expect."""
 HOTKEY_COLUMN_WIDTH = 3
 RUNNING_MARKER = "▸ "
 CURSOR = "›"
 _MIN_TEXT_WIDTH = 19
+"""A step's column of text is cut to no less than this; if there is still no room, a column is dropped."""
 
 
 def columns_for(
@@ -58,44 +68,76 @@ def columns_for(
     changed_users: Iterable[str] = (),
     key_counts: Iterable[str] = (),
 ) -> tuple[ScenarioColumn, ...]:
-    """Return the columns that fit in ``width`` cells beside the whole ``names``. ``with_change`` adds
-    `CHANGE_COLUMN`. ``changed_users`` are the users of runs that no longer have those in their names.
-    ``key_counts`` are texts such as ``902→541``, which stay as long as the changes that they qualify."""
-    name_column, users_column, time_column, keys_column, *others = COLUMNS
-    if widths := [cell_len(text) for text in key_counts]:
-        keys_column = replace(keys_column, width=max(keys_column.width, *widths), rank=2)
+    """Return the columns of the scenarios' table that fit in ``width`` cells.
+
+    ``open_loop`` adds `OPEN_LOOP_COLUMNS`, and ``with_change`` adds `CHANGE_COLUMN`. The other arguments are texts that
+    their columns are widened for:
+
+    - ``names``: the scenarios' names, which are never cut.
+    - ``changed_users``: the users of runs that no longer have the number in their names.
+    - ``key_counts``: texts such as ``902→541``, for a run that is compared with one on another number of keys.
+    """
+    name_column, users_column, time_column, keys_column, *metric_columns = COLUMNS
+    key_count_widths = [cell_len(text) for text in key_counts]
+    keys_column = _notable_if_any(keys_column, key_count_widths)
+    users_column = _notable_if_any(users_column, [len(text) for text in changed_users])
     if with_change:
-        others = [replace(column, rank=_RANKS_WITH_CHANGE.get(column.title, column.rank)) for column in others]
-    if widths or open_loop or with_change:
-        name_column = replace(name_column, width=cell_len(name_column.title))  # it gives up its reserve
-    name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
-    if widths := [len(text) for text in changed_users]:
-        users_column = replace(users_column, width=max(users_column.width, *widths), rank=2)
-    chosen = [replace(name_column, width=name_width), users_column, time_column, keys_column, *others]
-    for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
-        for before, column in columns.items() if wanted else ():
-            chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)
-    while len(chosen) > 1 and _line_width(chosen) > width:
-        chosen.remove(max(chosen[1:], key=lambda column: column.rank))
-    return tuple(chosen)
+        metric_columns = [_with_rank_for_change(column) for column in metric_columns]
+
+    # The names normally get more room than they need. They give that up for additional columns.
+    needs_room = bool(key_count_widths) or open_loop or with_change
+    min_name_width = cell_len(name_column.title) if needs_room else name_column.width
+    longest_name = max((cell_len(RUNNING_MARKER + name) for name in names), default=0)
+    name_column = replace(name_column, width=max(min_name_width, longest_name))
+
+    columns = []
+    for column in (name_column, users_column, time_column, keys_column, *metric_columns):
+        columns.append(column)
+        if with_change and column.title in CHANGE_COLUMN:
+            columns.append(CHANGE_COLUMN[column.title])
+        if open_loop and column.title in OPEN_LOOP_COLUMNS:
+            columns.append(OPEN_LOOP_COLUMNS[column.title])
+    _drop_until_fitting(columns, width)
+    return tuple(columns)
+
+
+def _notable_if_any(column: ScenarioColumn, text_widths: list[int]) -> ScenarioColumn:
+    """If there are texts of these widths, make the column wide enough for them, and one of the last to be dropped."""
+    if not text_widths:
+        return column
+    return replace(column, width=max(column.width, *text_widths), rank=_RANK_OF_NOTABLE_COLUMN)
+
+
+def _with_rank_for_change(column: ScenarioColumn) -> ScenarioColumn:
+    return replace(column, rank=_RANKS_WITH_CHANGE.get(column.title, column.rank))
 
 
 def step_columns_for(width: int, steps: Steps) -> tuple[ScenarioColumn, ...]:
     """Return the steps' names and the columns that fit beside them. Long texts are cut before a column is dropped."""
     name_width = max((cell_len(RUNNING_MARKER + step.name) for step in steps.entries), default=0)
-    full_widths = {title: max(cells, cell_len(title)) for title, cells in steps.cell_widths.items()}
-    chosen = [ScenarioColumn("", name_width, 0, left_aligned=True)]
-    for column in steps.columns:
-        cells = full_widths[column.title]
-        if column.left_aligned:
-            cells = min(cells, _MIN_TEXT_WIDTH)
-        chosen.append(ScenarioColumn(column.title, cells, column.rank, column.left_aligned))
-    while len(chosen) > 1 and _line_width(chosen) > width:
-        chosen.remove(max(chosen[1:], key=lambda shown: shown.rank))
-    for shown in sorted(chosen[1:], key=lambda shown: shown.rank):
-        widest = shown.width + width - _line_width(chosen)
-        chosen[chosen.index(shown)] = replace(shown, width=min(full_widths[shown.title], widest))
-    return tuple(chosen)
+    full_widths = {title: max(widest_cell, cell_len(title)) for title, widest_cell in steps.cell_widths.items()}
+
+    # Begin with the texts, which are the left-aligned columns, cut short.
+    columns = [ScenarioColumn("", name_width, rank=0, left_aligned=True)]
+    for step_column in steps.columns:
+        column_width = full_widths[step_column.title]
+        if step_column.left_aligned:
+            column_width = min(column_width, _MIN_TEXT_WIDTH)
+        columns.append(ScenarioColumn(step_column.title, column_width, step_column.rank, step_column.left_aligned))
+    _drop_until_fitting(columns, width)
+
+    # Give the room that is left back to them, the most important first.
+    for column in sorted(columns[1:], key=lambda column: column.rank):
+        spare_width = width - _line_width(columns)
+        new_width = min(full_widths[column.title], column.width + spare_width)
+        columns[columns.index(column)] = replace(column, width=new_width)
+    return tuple(columns)
+
+
+def _drop_until_fitting(columns: list[ScenarioColumn], width: int) -> None:
+    while len(columns) > 1 and _line_width(columns) > width:
+        least_important = max(columns[1:], key=lambda column: column.rank)
+        columns.remove(least_important)
 
 
 def _line_width(columns: Iterable[ScenarioColumn], gap_width: int = 1) -> int:
@@ -111,8 +153,9 @@ def table_line(
     width: int,
     style_by_column: tuple[tuple[str, str], ...] = (),
 ) -> Content:
-    """Return one line of the table; cached, because most lines stay the same from second to second."""
-    gap = "  " if _line_width(columns, 2) <= width else " "
+    """Return one line of the table. ``values`` are the hotkey and then a text for each column; ``style_by_column`` has
+    (title, style) for the columns that differ from ``style``. Cached, because most lines stay the same for long."""
+    gap = "  " if _line_width(columns, gap_width=2) <= width else " "
     styles = dict(style_by_column)
     spans: list[tuple[str, str]] = [(values[0].ljust(HOTKEY_COLUMN_WIDTH), key_style)]
     for column, value in zip(columns, values[1:], strict=True):
