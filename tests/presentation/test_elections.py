@@ -120,11 +120,11 @@ def test_a_long_drill_explains_its_rounds_within_one_screen():
     assert len(text.splitlines()) <= MAX_LINES
 
 
-def test_a_watch_explains_a_few_of_its_elections():
+def test_a_watch_explains_like_elections_once():
     page = watch_page(WatchSummary(), verdict_of_reasons(()), START, [plain_election()] * 10)
     text = unwrapped(brief_text([page], "--verbose", None))
-    assert text.count(EXPLAINED) == 3
-    assert "7 more: --verbose" in text
+    assert text.count(EXPLAINED) == 1
+    assert "10 times, the longest: " in text
 
 
 def test_the_phases_of_a_round_end_at_the_first_write_and_its_metrics_stay():

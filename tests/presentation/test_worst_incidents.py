@@ -1,15 +1,21 @@
 """A summary that must drop lines keeps the worst incidents."""
 
+import re
 from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.core.errors import Bottleneck
+from confman_tui.measurement.saturation import GeneratorBound
+from confman_tui.presentation.building.election_sections import elections_as_events
 from confman_tui.presentation.building.run_pages import drill_page, scenarios_page
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import brief_text, session_text
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.command import CommandResult
+from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import DrillRound
 from confman_tui.results.timeline.between_runs import between_runs_finding
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -41,7 +47,35 @@ def test_a_long_run_lists_the_election_of_its_headline(worst, terminal):
     happened = unwrapped(text.partition("What happened")[2])
     assert f"in term {10 + worst} after 5.75 s" in happened
     assert "write downtime 5.75" in happened
-    assert "more: --verbose" in happened
+    assert (happened.count("elected"), happened.count("12 times, the longest: ")) == (1, 1)
+
+
+def test_an_election_with_another_cause_or_outcome_keeps_its_own_line():
+    first, second, third, fourth = elections(worst=1)[:4]
+    paused = replace(third, fault=replace(third.fault, kind=FaultKind.PAUSE))
+    unfinished = replace(fourth, new_leader=None)
+    made = (first, second, paused, unfinished)
+    of_run = scenarios_page([result(elections=made)]).events.brief
+    of_watch = elections_as_events([("12:00", one) for one in made], NO_NAMES).brief
+    for table in (of_run, of_watch):
+        repeated, after_pause, _ = [text for _, text in table.rows if re.search("elected|winner|no new leader", text)]
+        assert re.match(r"2 times, the longest: .*in term 11 after 5.75 s", repeated)
+        assert re.match(r"\S+ elected in term 12", after_pause)
+
+
+def test_repeated_faults_without_an_effect_share_a_line_with_their_undoing():
+    faults = []
+    for at_s, node in ((1.0, NODES[1]), (4.0, NODES[2]), (7.0, NODES[1])):
+        faults += [RunFault(FaultKind.KILL, node, at_s, "schedule"), RunFault(FaultKind.RESTART, node, at_s + 1, "you")]
+    events = scenarios_page([result(elections=(), faults=tuple(faults))]).events
+    assert list(events.brief.rows) == [("1.00 s", "3 times, the first: kill 127.0.0.1:6200 (schedule)")]
+    assert len(events.table.rows) == 6
+
+
+def test_a_busy_machine_is_a_warning_of_a_suite_and_not_also_an_incident_of_each_run():
+    bound = GeneratorBound(3, "no core was free", "", since=START + 1, bottleneck=Bottleneck.OTHER_PROGRAMS)
+    results = [result(name, elections=(), generator_bound=bound) for name in ("write-1u", "write-10u", "mixed-10u")]
+    assert "no core was free" not in brief_text([scenarios_page(results)], "--verbose", None)
 
 
 def test_a_later_scenario_keeps_its_election_too():
@@ -50,12 +84,12 @@ def test_a_later_scenario_keeps_its_election_too():
     assert "in term 13 after 5.75 s" in unwrapped(brief_text([scenarios_page([first, last])], "--verbose", None))
 
 
-def test_a_session_lists_its_longest_elections_and_counts_the_rest():
+def test_a_session_lists_its_like_elections_once_as_the_longest():
     command = CommandResult((result("write-1u", elections=()), result(elections=elections(COUNT - 1))))
     text = unwrapped(session_text(session_page(command), "", Terminal(80)))
     assert "2 runs, 12 elections in them" in text
-    assert "in term 21 after 5.75 s" in text
-    assert "and 7 other elections" in text
+    assert re.search(r"12 times, the longest: #2, [\d.]+ s: \S+ elected in term 21 after 5.75 s", text), text
+    assert text.count("elected") == 1
 
 
 def test_the_worst_election_between_runs_stays_although_it_was_the_first():

@@ -26,6 +26,7 @@ from confman_tui.results.timeline.incident_text import (
     open_election_text,
 )
 from confman_tui.results.timeline.incidents import election_cost_s
+from confman_tui.results.timeline.repeated import each_election_once
 
 MAX_PICTURES = 100
 MAX_PICTURED_EVENTS = 2000
@@ -87,20 +88,27 @@ def election_gallery(elections: Sequence[Election], names: NodeNames) -> Electio
 
 
 def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> Section:
-    """Return a line for each (label, election), for a page that has no timeline."""
+    """Return a line for each (label, election), for a page without a timeline. If brief, like ones share a line."""
     rows = [(label, _text_of(election, names)) for label, election in labelled]
     table = replace(Table.of_pairs("What happened", *rows), ranks=_ranks([election for _, election in labelled]))
-    return Section(table, table.first(_BRIEF_EXPLANATIONS), min_rows=1)
+    incidents = each_election_once(labelled)
+    brief_rows = [(incident.label, incident.prefix + _text_of(incident.longest, names)) for incident in incidents]
+    brief = replace(table, rows=brief_rows, tones=(), ranks=_ranks([incident.longest for incident in incidents]))
+    return Section(table, brief.first(_BRIEF_EXPLANATIONS), min_rows=1)
 
 
 def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> list[str]:
-    """Return a short line for each (label, election) of several runs, or for the longest if they are many."""
+    """Return a short line for like (label, election) pairs of several runs, or for the longest if they are many."""
+    incidents = each_election_once(labelled)
     notes = []
-    for index in sorted(_longest_first([election for _, election in labelled])[:_BRIEF_LEADER_CHANGES]):
-        label, election = labelled[index]
+    left_out = len(labelled)
+    for index in sorted(_longest_first([incident.longest for incident in incidents])[:_BRIEF_LEADER_CHANGES]):
+        incident = incidents[index]
+        election = incident.longest
         text = "; ".join(filter(None, (election_outcome_text(election, names), election_cause_text(election, names))))
-        notes.append(f"{label}: {text}")
-    if left_out := len(labelled) - len(notes):
+        notes.append(f"{incident.prefix}{incident.label}: {text}")
+        left_out -= incident.times
+    if left_out:
         notes.append(f"and {counted(left_out, 'other election')}")
     return notes
 

@@ -46,6 +46,7 @@ from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
 from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
+from confman_tui.results.timeline.repeated import each_incident_once
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 from confman_tui.wording.of_repeats import repeat_notes
@@ -391,16 +392,20 @@ def _footer_phrases(runs: Sequence[ScenarioResult]) -> Iterator[str]:
 
 
 def events_section(events: Sequence[tuple[str, Incident]]) -> Section:
-    """Tabulate (time label, incident) pairs. A brief page has the most important ones, and at least one election."""
-    incidents = [incident for _, incident in events]
+    """Tabulate (time label, incident) pairs. A brief page has the most important ones, each incident once, and at
+    least one election."""
+    brief_events = each_incident_once([(at, incident) for at, incident in events if not incident.has_warning])
+    brief = _events_table(brief_events)
+    if len(brief_events) > _BRIEF_EVENTS:
+        key_count = sum(incident.kind in KEY_KINDS for _, incident in brief_events)
+        brief = brief.first(min(key_count or _BRIEF_EVENTS, _BRIEF_EVENTS))
+    has_election = any(incident.kind is IncidentKind.ELECTION for _, incident in events)
+    return Section(_events_table(events), brief, min_rows=1 if has_election else 0)
+
+
+def _events_table(events: Sequence[tuple[str, Incident]]) -> Table:
     rows = [(at, incident.text) for at, incident in events]
-    table = Table("What happened", (), rows, texts=2, ranks=importance_ranks(incidents))
-    brief = table
-    if len(events) > _BRIEF_EVENTS:
-        key_count = sum(incident.kind in KEY_KINDS for incident in incidents)
-        brief = table.first(min(key_count or _BRIEF_EVENTS, _BRIEF_EVENTS))
-    has_election = any(incident.kind is IncidentKind.ELECTION for incident in incidents)
-    return Section(table, brief, min_rows=1 if has_election else 0)
+    return Table("What happened", (), rows, texts=2, ranks=importance_ranks([incident for _, incident in events]))
 
 
 def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Section:

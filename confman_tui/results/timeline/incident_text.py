@@ -46,6 +46,12 @@ class Incident(msgspec.Struct, frozen=True):
     """How long an election or write downtime lasted, by which a summary chooses the worst."""
     fault: Fault | None = None
     """The injected fault that caused an election or write downtime."""
+    occurrence: float | None = None
+    """When the fault, election or write downtime began that the entry is part of; None if it stands alone."""
+    likeness: str = ""
+    """Equal for the entries of an incident that repeats; empty for a detail. See `repeated`."""
+    has_warning: bool = False
+    """Whether a warning of the run says the same."""
 
 
 def unobserved_text(interval: Unobserved, name_of: NodeNames = NO_NAMES) -> str:

@@ -12,10 +12,11 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact
 from confman_tui.core.text.numbers import name_list, seconds
 from confman_tui.elections.election import Election
+from confman_tui.elections.record.downtime import election_behind
 from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import is_only_stall
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.results.disruptions import Outage, RunFault, downtime_events
+from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage, RunFault, downtime_events
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incident_text import (
     Incident,
@@ -34,7 +35,7 @@ from confman_tui.results.timeline.incident_text import (
     user_change_text,
 )
 from confman_tui.results.timeline.run_timeline import shown_elected_at
-from confman_tui.settings.faults.kinds import PAST_TENSE, UNDONE_BY, format_fault
+from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, UNDONE_BY, format_fault
 
 _SIMULTANEOUS_S = 0.25
 """Times this close are one moment, as those of a power cut's kills."""
@@ -65,18 +66,20 @@ def incidents_of(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> tuple
 
 def _incidents_of_run(run: ScenarioResult, name_of: NodeNames) -> Iterator[Incident]:
     zero = first_request_at(run)
+    injected = [Fault(fault.kind, fault.node, zero + fault.offset_s) for fault in run.faults if not fault.not_done]
     for group in _simultaneous_faults(run.faults):
-        yield Incident(zero + group[0].offset_s, IncidentKind.FAULT, _faults_text(group, name_of))
+        yield _faults_incident(group, zero, injected, name_of)
     for fault in run.faults:
-        for offset_s, text in _fault_details(fault, name_of):
-            yield Incident(zero + offset_s, IncidentKind.OTHER, text)
+        occurrence = _fault_occurrence(fault.node, zero + fault.offset_s, injected)
+        for offset_s, text, is_unusual in _fault_details(fault, name_of):
+            likeness = text if is_unusual else ""
+            yield Incident(zero + offset_s, IncidentKind.OTHER, text, occurrence=occurrence, likeness=likeness)
     for change in run.rate_changes:
         yield Incident(run.outcome.started + change.after_s, IncidentKind.LOAD, rate_change_text(change.rate))
     for resize in run.user_changes:
         yield Incident(run.outcome.started + resize.after_s, IncidentKind.LOAD, user_change_text(resize.users))
     if (bound := run.generator_bound) is not None and bound.since is not None:
-        yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
-    injected = [Fault(fault.kind, fault.node, zero + fault.offset_s) for fault in run.faults if not fault.not_done]
+        yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound), has_warning=True)
     yield from cluster_incidents(run.elections, run.outages, run.returns, name_of, injected)
     if run.open_election is not None:
         yield open_election_incident(run.open_election, name_of)
@@ -103,6 +106,26 @@ def _is_same_action(first: RunFault, other: RunFault) -> bool:
     return is_alike and other.offset_s - first.offset_s <= _SIMULTANEOUS_S
 
 
+def _fault_occurrence(node: str, at: float, faults: Sequence[Fault]) -> float | None:
+    """Return when the node's latest fault began, up to this time. Faults at one moment have the time of the first."""
+    injections = [fault for fault in faults if fault.kind in ALL_FAULTS and fault.at <= at + _SIMULTANEOUS_S]
+    began = max((fault.at for fault in injections if fault.node == node), default=None)
+    if began is None:
+        return None
+    return min(fault.at for fault in injections if fault.at >= began - _SIMULTANEOUS_S)
+
+
+def _faults_incident(group: Sequence[RunFault], zero: float, injected: Sequence[Fault], name_of: NodeNames) -> Incident:
+    first = group[0]
+    at = zero + first.offset_s
+    text = _faults_text(group, name_of)
+    if first.not_done:
+        return Incident(at, IncidentKind.FAULT, text)
+    likeness = f"{first.kind} {first.amount} of {len(group)} nodes" if first.kind in ALL_FAULTS else ""
+    occurrence = _fault_occurrence(first.node, at, injected)
+    return Incident(at, IncidentKind.FAULT, text, occurrence=occurrence, likeness=likeness)
+
+
 def _faults_text(group: Sequence[RunFault], name_of: NodeNames) -> str:
     first = group[0]
     nodes = name_list(name_of(fault.node) if fault.node else "a node" for fault in group)
@@ -110,16 +133,17 @@ def _faults_text(group: Sequence[RunFault], name_of: NodeNames) -> str:
     return f"{text} was not possible: {name_of.in_quoted_text(first.not_done)}" if first.not_done else text
 
 
-def _fault_details(fault: RunFault, name_of: NodeNames) -> Iterator[tuple[float, str]]:
-    """Yield (seconds since the first request, text) for an early return, and for what the fault's command did."""
+def _fault_details(fault: RunFault, name_of: NodeNames) -> Iterator[tuple[float, str, bool]]:
+    """Yield (seconds since the first request, text, whether it is unusual) for an early return, and for what the
+    fault's command did."""
     if fault.returned_early_s is not None:
-        yield fault.returned_early_s, f"{name_of(fault.node)} {PAST_TENSE[UNDONE_BY[fault.kind]]}"
+        yield fault.returned_early_s, f"{name_of(fault.node)} {PAST_TENSE[UNDONE_BY[fault.kind]]}", True
     if (command := fault.command) is None:
         return
     if command.returned_s is not None:
-        yield command.returned_s, f"the command {command.problem or 'returned'}: {command.line}"
+        yield command.returned_s, f"the command {command.problem or 'returned'}: {command.line}", bool(command.problem)
     if command.seen_s is not None:
-        yield command.seen_s, f"the command took effect: {command.line}"
+        yield command.seen_s, f"the command took effect: {command.line}", False
 
 
 def membership_incidents(changes: Sequence[Fact]) -> Iterator[Incident]:
@@ -138,25 +162,72 @@ def cluster_incidents(
     faults = list(listed_faults)
     causes = [*(election.fault for election in elections), *(outage.fault for outage in outages)]
     for fault in filter(None, causes):
-        if _listed_as(fault, faults) is None:
+        if _listed_as(fault, listed_faults) is None and _listed_as(fault, faults, _SIMULTANEOUS_S) is None:
             faults.append(fault)
-            yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name_of))
+            yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name_of), occurrence=fault.at)
     for election in elections:
-        yield from _election_incidents(election, name_of)
+        yield from _election_incidents(election, _occurrence_of(election.fault, election.origin, faults), name_of)
     election_causes = {saved_cause_text(election) for election in elections}
     for event in downtime_events(outages):
         cause = "" if event[0].cause in election_causes else name_of.in_quoted_text(event[0].cause)
         text = _downtime_event_text(event, cause, name_of)
         cost_s = max(outage.seconds for outage in event)
-        yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text, cost_s, event[0].fault)
+        first = event[0]
+        yield Incident(
+            _start_after_its_fault(first, faults),
+            IncidentKind.OUTAGE,
+            text,
+            cost_s,
+            first.fault,
+            occurrence=_outage_occurrence(first, elections, faults),
+            likeness=_outage_likeness(first),
+        )
     for recovery in recoveries:
-        yield Incident(recovery.at + (recovery.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(recovery, name_of))
+        yield Incident(
+            recovery.at + (recovery.total_s or 0.0),
+            IncidentKind.RECOVERY,
+            recovery_text(recovery, name_of),
+            occurrence=_fault_occurrence(recovery.node, recovery.at, faults),
+            likeness="does not follow" if recovery.follows_s is None else "",
+        )
 
 
-def _listed_as(fault: Fault, listed_faults: Sequence[Fault]) -> Fault | None:
+def _occurrence_of(fault: Fault | None, own_start: float, faults: Sequence[Fault]) -> float:
+    """Return when the fault began that caused an election or write downtime; without one, its own start."""
+    listed = None if fault is None else _listed_as(fault, faults)
+    if listed is None:
+        return own_start
+    return _fault_occurrence(listed.node, listed.at, faults) or own_start
+
+
+def _outage_occurrence(outage: Outage, elections: Sequence[Election], faults: Sequence[Fault]) -> float:
+    election = election_behind(outage.start, outage.latest_end, elections)
+    if election is None:
+        return _occurrence_of(outage.fault, outage.start, faults)
+    return _occurrence_of(election.fault, election.origin, faults)
+
+
+def _outage_likeness(outage: Outage) -> str:
+    symptoms = [part.text for part in outage.parts] or [outage.why]
+    causes = () if outage.own_diagnosis is None else outage.own_diagnosis.causes
+    return repr(("downtime", symptoms, causes, outage.lasting, outage.cause == OWN_STALL_CAUSE))
+
+
+def election_likeness(election: Election) -> str:
+    """Return a text that is equal for elections with the same cause and the same kind of outcome."""
+    outcome = (election.new_leader is None, election.leader_stayed, election.is_loss_presumed)
+    if (fault := election.fault) is not None:
+        return repr((outcome, fault.kind, fault.node == election.old_leader, fault.power_cut))
+    if (diagnosis := election.shown_diagnosis) is None:
+        return repr((outcome, election.cause_label))
+    other_node = None if diagnosis.node == election.old_leader else diagnosis.node
+    return repr((outcome, election.cause_label, diagnosis.causes, other_node))
+
+
+def _listed_as(fault: Fault, listed_faults: Sequence[Fault], max_delay_s: float = _MAX_EFFECT_DELAY_S) -> Fault | None:
     for listed in reversed(listed_faults):
         is_alike = (listed.kind, listed.node) == (fault.kind, fault.node)
-        if is_alike and -_SIMULTANEOUS_S <= fault.at - listed.at <= _MAX_EFFECT_DELAY_S:
+        if is_alike and -_SIMULTANEOUS_S <= fault.at - listed.at <= max_delay_s:
             return listed
     return None
 
@@ -181,18 +252,26 @@ def open_election_incident(election: Election, name_of: NodeNames) -> Incident:
     return Incident(at, IncidentKind.ELECTION, open_election_text(election, name_of), inf, election.fault)
 
 
-def _election_incidents(election: Election, name_of: NodeNames) -> Iterator[Incident]:
+def _election_incidents(election: Election, occurrence: float, name_of: NodeNames) -> Iterator[Incident]:
     if election.lost_s is not None and not (election.is_restart or election.is_loss_presumed):
         what = "is not seen to lead" if is_only_stall(election) else "is no longer the leader"
         text = f"{name_of(election.old_leader)} {what}"
-        yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
+        yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text, occurrence=occurrence)
     text = election_text(election, name_of)
     if election.fault is not None and not election.events:
         text = election_outcome_text(election, name_of)  # the fault has a line of its own
-    yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text, election_cost_s(election), election.fault)
+    yield Incident(
+        shown_elected_at(election),
+        IncidentKind.ELECTION,
+        text,
+        election_cost_s(election),
+        election.fault,
+        occurrence=occurrence,
+        likeness=election_likeness(election),
+    )
     if election.stuck_writes and not election.has_others_stall:
         resumed_at = election.origin + (election.first_write_s or 0.0)
-        yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))
+        yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of), occurrence=occurrence)
 
 
 def _downtime_event_text(event: Sequence[Outage], cause: str, name_of: NodeNames) -> str:
