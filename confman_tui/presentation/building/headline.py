@@ -13,6 +13,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.count_time import time_texts, time_tile
 from confman_tui.presentation.building.tiles import (
     capacity_tile,
     drill_tiles,
@@ -83,24 +84,30 @@ def scenarios_headline(
     circumstances = [*_repeat_phrases(results), *_changed_load_phrases(results), *elections]
 
     answers = [_other_failures_text(verdict)]
+    time_tiles: list[Tile] = []
+    times: list[str] = []
     if len(results) == 1:
+        if (time := time_tile(results[0])) is not None:
+            time_tiles.append(time)
         badge = badge_of(verdict, impact)
         counts = list(_operation_counts(results[0]))
-        measured = [*_phrases_of(speed), *counts]
-        answers += _impact_answers(impact) or _speed_answers(speed, results[0])
+        measured = [*_phrases_of(time_tiles), *_phrases_of(speed), *counts]
+        speed_answers = [*_texts_of(_phrases_of(time_tiles)), *_speed_answers(speed, results[0])]
+        answers += _impact_answers(impact) or speed_answers
     else:
         labels = labels or [result.name for result in results]
         badge = badge_of(verdict, impact, _blamed_text(verdict, results, labels))
         counts = []
+        times = time_texts(labels, results)
         measured = [Phrase(Topic.OTHER, _count_text(results)), *_phrases_of(speed)]
         answers += [_count_text(results), *(_impact_answers(impact) or suite_answers(speed))]
 
     return Headline(
         badge,
-        tiles=(*map(_not_a_fact, speed), *_with_failures_in_table(impact)),
+        tiles=(*time_tiles, *map(_not_a_fact, speed), *_with_failures_in_table(impact)),
         phrases=(*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)),
         answers=tuple(filter(None, answers)),
-        circumstances=tuple(_texts_of([*elections, *counts])),
+        circumstances=(*times, *_texts_of([*elections, *counts])),
     )
 
 
