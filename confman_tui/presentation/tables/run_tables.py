@@ -71,7 +71,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
         "Last run" if len(result.repeats) > 1 else "Run",
         ("scenario", users_note(result)),
         ("users", result.users and user_range_text(result)),
-        ("seconds", f"{result.duration_s:.1f}"),
+        ("seconds", result.count is None and f"{result.duration_s:.1f}"),  # otherwise its tile has the time
         ("measured window", round(result.duration_s - outcome.measured_s, 1) > 0 and f"{outcome.measured_s:.1f} s"),
         ("reads from", result.reads and READ_TARGET_LABELS[result.reads]),
         ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),
