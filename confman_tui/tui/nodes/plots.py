@@ -47,7 +47,7 @@ class NodeMemoryPlot(_NodePlot):
 class NodeCpuPlot(_NodePlot):
     def plot(self, view: PlotView) -> Plot:
         readings = view.history.inside_nodes.cpu(self._node, view.grid.start, view.grid.end)
-        per_cent = view.grid.peaks((start, end, cores * 100) for start, end, cores in readings)
+        per_cent = view.grid.peaks((start, end, round(cores * 100, 1)) for start, end, cores in readings)
         return Plot("CPU · % of a core", lines=[Series("in use", "ok", per_cent)], min_top=_MIN_CPU_TOP_PER_CENT)
 
 

@@ -8,9 +8,7 @@ from typing import ClassVar, cast
 from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Container
 from textual.content import Content
-from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.tui.colours import ThemeStyles
@@ -91,7 +89,6 @@ _PANE_KEYS = (
     ("mouse", "A click selects, a second one opens"),
 )
 
-TWO_COLUMN_WIDTH = 110
 KEY_INDENT = 11
 
 
@@ -133,7 +130,7 @@ class HelpDialog(Dialog[None]):
 
     def compose(self) -> ComposeResult:
         keys = (("↑ ↓", "all keys"), ("d", "manual and glossary"), (self._copy_key, "copy"), CLOSE)
-        with Box("help", keys, wide=True, id="help-text"), Container(id="help-columns"):
+        with Box("help", keys, wide=True, id="help-text"):
             if self._first_steps:
                 yield Static(id="help-first", markup=False)
             yield Static(id="help-keys", markup=False)
@@ -146,12 +143,11 @@ class HelpDialog(Dialog[None]):
         self.app.clear_notifications()  # toasts would cover its first rows
         self.query_one("#help-text").focus()
 
-    def on_resize(self, event: Resize) -> None:
-        self.query_one("#help-columns").set_class(event.size.width >= TWO_COLUMN_WIDTH, "beside")
+    def on_resize(self) -> None:
         self.call_after_refresh(self._render_help)
 
     def _render_help(self) -> None:
-        for pane in self.query_one("#help-columns").query(Static):
+        for pane in self.query_one(Box).query(Static):
             columns = _DefinitionList(self.theme_styles, pane.content_size.width or 60, KEY_INDENT)
             if pane.id == "help-first":
                 self._add_first_steps(columns)
