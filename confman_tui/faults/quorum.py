@@ -1,4 +1,8 @@
-"""Whether a fault would leave the cluster without a quorum. No I/O."""
+"""Decides whether a fault would leave the cluster without a quorum. No I/O.
+
+The functions return the reason as text, or an empty text if the fault is safe. They are cautious: a voter counts only
+if it is known to work and to have caught up, and a link only if it was observed to work.
+"""
 
 from __future__ import annotations
 
@@ -20,20 +24,24 @@ from confman_tui.systems.interface import line
 def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
     """Map each endpoint that can't count toward a quorum to the reason. A faulted node is listed until it recovers."""
     view = log.view
-    found = {
-        node.node: why
-        for node in view.nodes
-        if (view.leader is not None or node.state in NO_RESPONSE_STATES) and (why := why_behind(view, node))
-    }
+    reasons = {}
+    for node in view.nodes:
+        if view.leader is None and node.state not in NO_RESPONSE_STATES:
+            continue
+        if why := why_behind(view, node):
+            reasons[node.node] = why
+
+    # A "cycle" is a fault on one node, with its undo and the node's recovery.
     for cycle in log.unconfirmed_kills():
-        found.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
+        reasons.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
     for cycle in log.unrecovered():
-        if cycle.fault.kind.removes_node:
-            active = cycle.ended_at is None
-            found[cycle.node] = (
-                PAST_TENSE[cycle.fault.kind] if active else f"still {cycle.unrecovered_reason or 'recovering'}"
-            )
-    return found
+        if not cycle.fault.kind.removes_node:
+            continue
+        if cycle.ended_at is None:
+            reasons[cycle.node] = PAST_TENSE[cycle.fault.kind]
+        else:
+            reasons[cycle.node] = f"still {cycle.unrecovered_reason or 'recovering'}"
+    return reasons
 
 
 def why_never_safe(membership: Membership, activity_name: str) -> str:
@@ -73,7 +81,8 @@ def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
         return f"the leader ({line(leader, 200)}) matches no endpoint, so the voters are unknown"
     # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
     stays = kind.takes_amount and membership.voter_count == membership.quorum
-    return quorum_risk_without(log.health.assess(log.view), "" if stays else node, unavailable_endpoints(log))
+    lost_endpoint = "" if stays else node
+    return quorum_risk_without(log.health.assess(log.view), lost_endpoint, unavailable_endpoints(log))
 
 
 def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
@@ -82,14 +91,16 @@ def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[s
     if health.contradictions:
         return health.contradictions[0].text
     others = [member for member in health.members if member.endpoint != endpoint]
-    states = {member.name: _why_unreliable(member, missing) for member in others}
-    left = [member for member in others if not states[member.name]]
+    why_unreliable = {member.name: _why_unreliable(member, missing) for member in others}
+    left = [member for member in others if not why_unreliable[member.name]]
     lost = {member.name for member in health.members} - {member.name for member in left}
     if failure_tolerance(health.members, lost, non_voters=health.unidentified_non_voters) >= 0:
         return ""
+
     names = display_names((member.endpoint for member in health.members if member.endpoint), health)
     labels = {member.name: names.get(member.endpoint or "", member.name) for member in others}
-    causes = [*(f"{labels[name]} is {state}" for name, state in states.items() if state), *_link_problems(left, labels)]
+    causes = [f"{labels[name]} is {why}" for name, why in why_unreliable.items() if why]
+    causes += _link_problems(left, labels)
     text = _too_few_voters_text(health, left)
     return f"{text} ({'; '.join(causes)})" if causes else text
 
@@ -114,6 +125,11 @@ def _too_few_voters_text(health: ClusterHealth, left: Sequence[MemberHealth]) ->
 
 
 def _why_unreliable(member: MemberHealth, unavailable_states: Mapping[str, str]) -> str:
+    """Return why the member can't count toward a quorum, to follow "NAME is"; empty if it can."""
+    if member.endpoint is not None and (state := unavailable_states.get(member.endpoint)):
+        return state
+    if not member.voter:
+        return "not a voter"
     if member.endpoint is None:
-        return "not in --nodes, so it may be down" if member.voter else "not a voter"
-    return unavailable_states.get(member.endpoint) or (member.problem_text if member.voter else "not a voter")
+        return "not in --nodes, so it may be down"
+    return member.problem_text

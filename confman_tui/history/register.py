@@ -25,7 +25,8 @@ class RegisterPace(msgspec.Struct, frozen=True):
 
 DEFAULT_PACE = RegisterPace()
 
-WRITER, READER = 0, 1
+WRITER = 0
+READER = 1
 """Values of `Operation.client`: the writer, which also reads from the nodes in turn, and a node's dedicated reader."""
 INVALID_VALUE = 1 << 40
 """`Operation.value` of a read that returned something other than a register's value. Writes count up from 1."""
@@ -40,21 +41,43 @@ def reader_name(read: Operation) -> str:
 
 def register_history(operations: Sequence[Operation]) -> list[Interval[Operation]]:
     """Return one register's history for the linearizability search, without failed operations, which had no effect.
-    Indeterminate writes have no end, which makes a search long. So such a write is left out if nobody can have seen
-    its value. If no other write has the same value, the write is taken to end when its value was first seen."""
-    done = [one for one in operations if one.ok]
-    open_ = [one for one in operations if one.outcome is WriteOutcome.UNKNOWN and one.kind is not Kind.REGISTER_READ]
-    seen_by = {one.revision: inf for one in open_ if one.kind is Kind.CAS}
-    for one in done:
-        if one.kind is not Kind.REGISTER_WRITE:
-            seen = one.revision if one.kind is Kind.CAS else one.value
-            seen_by[seen] = min(one.end, seen_by.get(seen, inf))
-    written = Counter([NO_VALUE, *(one.value for one in (*done, *open_) if one.kind is not Kind.REGISTER_READ)])
-    return [Interval(one, one.start, one.end) for one in done] + [
-        Interval(one, one.start, max(one.start, seen_by[one.value]) if written[one.value] == 1 else inf)
-        for one in open_
-        if one.value in seen_by
+
+    An indeterminate write may take effect at any later time, so it has no end, which makes a search long. Therefore
+    it is left out if nobody can have seen its value. And if no other write has the same value, it is taken to end
+    when that value was first seen.
+    """
+    succeeded = [operation for operation in operations if operation.ok]
+    indeterminate = [
+        operation
+        for operation in operations
+        if operation.outcome is WriteOutcome.UNKNOWN and operation.kind is not Kind.REGISTER_READ
     ]
+    first_seen_at = _first_seen_by_value(succeeded, indeterminate)
+    writes_by_value = Counter([NO_VALUE])  # the register's initial state counts as a write
+    for operation in succeeded + indeterminate:
+        if operation.kind is not Kind.REGISTER_READ:
+            writes_by_value[operation.value] += 1
+
+    history = [Interval(operation, operation.start, operation.end) for operation in succeeded]
+    for write in indeterminate:
+        if write.value not in first_seen_at:
+            continue
+        end = inf
+        if writes_by_value[write.value] == 1:
+            end = max(write.start, first_seen_at[write.value])
+        history.append(Interval(write, write.start, end))
+    return history
+
+
+def _first_seen_by_value(succeeded: Sequence[Operation], indeterminate: Sequence[Operation]) -> dict[int, float]:
+    """Return when the first operation ended that saw each value: a read, or a compare-and-swap that expected it. An
+    indeterminate compare-and-swap may have seen its expected value, at an unknown time: inf."""
+    first_seen_at = {write.revision: inf for write in indeterminate if write.kind is Kind.CAS}
+    for operation in succeeded:
+        if operation.kind is not Kind.REGISTER_WRITE:
+            value = operation.revision if operation.kind is Kind.CAS else operation.value
+            first_seen_at[value] = min(operation.end, first_seen_at.get(value, inf))
+    return first_seen_at
 
 
 def apply_to_register(state: int, operation: Operation) -> tuple[bool, int]:
@@ -63,7 +86,7 @@ def apply_to_register(state: int, operation: Operation) -> tuple[bool, int]:
     if operation.kind is Kind.REGISTER_READ:
         return operation.value == state, state
     if operation.kind is Kind.CAS and operation.revision != state:
-        return not operation.ok, state
+        return not operation.ok, state  # only an indeterminate one may have found another value
     return True, operation.value
 
 

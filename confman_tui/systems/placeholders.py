@@ -1,5 +1,17 @@
-"""Fills in the placeholders of a launch's templates. A value is never searched for placeholders again, and never
-becomes a word of its own. Other text in braces, such as JSON or ``${HOME}``, stays as it is."""
+"""Fills in the placeholders of a launch's templates (its commands, variables and files) for one node.
+
+    {port}, {dir}, …   one of the node's own values (`node_values`)
+    {env:NAME}         a variable of the launch
+    {all:TEXT}         a "list": TEXT filled in for each node, joined by commas
+    {others:TEXT}      the same without this node; {first:TEXT} has only the first node
+    {each:TEXT}        as a whole word or variable name: one of those for each node
+    {{port}}           the literal text {port}
+
+Example: on the second of three nodes, ``--join={others:{name}}`` becomes ``--join=node-1,node-3``.
+
+A value is never searched for placeholders again, and never becomes a word of its own. Other text in braces, such as
+JSON or ``${HOME}``, stays as it is.
+"""
 
 from __future__ import annotations
 
@@ -12,8 +24,10 @@ from confman_tui.core.text.secret_forms import secrets_in_command, secrets_in_te
 from confman_tui.systems.launch import LaunchKind, LaunchSpec
 
 BUILT_IN = ("number", "index", "name", "dir", "host", "port", "url", "nodes", "here", "secret")
-PROXY, RELAY_PREFIX = "proxy", "relay:"
-SETUP_FOLDER, API_KEY_FILE = "setup", "api-key"
+PROXY = "proxy"
+RELAY_PREFIX = "relay:"
+SETUP_FOLDER = "setup"
+API_KEY_FILE = "api-key"
 """The folder in which ``setup`` runs, beside the nodes' folders, and the file in it that may get the API key."""
 MAX_LIST_DEPTH = 8
 MAX_FILLED_CHARS = 4_000_000
@@ -52,21 +66,29 @@ class Placeholders:
     """The values of ``{env:NAME}``."""
 
     def text(self, template: str) -> str:
-        parts, at = [], 0
-        while found := _PLACEHOLDER.search(template, at):
-            parts.append(template[at : found.start()])
-            at = found.end()
-            if found["list"]:
+        parts = []
+        at = 0
+        while placeholder := _PLACEHOLDER.search(template, at):
+            parts.append(template[at : placeholder.start()])
+            at = placeholder.end()
+            if placeholder["list"]:  # the pattern matches only its beginning, such as "{all:"
                 end = _closing_brace(template, at)
-                parts.append(self._list(found["list"], template[at:end]))
+                parts.append(self._list(placeholder["list"], template[at:end]))
                 at = end + 1
+            elif placeholder["escaped"]:
+                parts.append(placeholder["escaped"])
             else:
-                parts.append(found["escaped"] or self._value(found["name"], found["variable"]))
-        return "".join((*parts, template[at:]))
+                parts.append(self._value(placeholder["name"], placeholder["variable"]))
+        parts.append(template[at:])
+        return "".join(parts)
 
     def words(self, templates: Iterable[str]) -> list[str]:
         """Fill in a command's words; a word ``{each:TEXT}`` becomes one word for each node."""
-        return [node.text(text) for template in templates for node, text in self._repeated(template)]
+        words = []
+        for template in templates:
+            for node, text in self._repeated(template):
+                words.append(node.text(text))
+        return words
 
     def command(self, templates: Sequence[str]) -> Command:
         """Fill in a command, whose first words may set variables: ``NAME=value``."""
@@ -79,13 +101,15 @@ class Placeholders:
 
     def environment(self, templates: Mapping[str, str]) -> dict[str, str]:
         """Fill in variables; a name ``{each:TEXT}`` becomes one variable for each node, with that node's values."""
-        return {
-            node.text(text): node.text(value)
-            for name, value in templates.items()
-            for node, text in self._repeated(name)
-        }
+        variables = {}
+        for name_template, value_template in templates.items():
+            for node, text in self._repeated(name_template):
+                name = node.text(text)
+                variables[name] = node.text(value_template)
+        return variables
 
     def _repeated(self, template: str) -> list[tuple[Placeholders, str]]:
+        """Return TEXT with each node's placeholders for ``{each:TEXT}``, and any other template with this node's."""
         if template.startswith(_EACH) and _closing_brace(template, len(_EACH)) == len(template) - 1:
             return [(replace(self, index=index), template[len(_EACH) : -1]) for index in range(len(self.nodes))]
         return [(self, template)]
@@ -93,9 +117,12 @@ class Placeholders:
     def _list(self, kind: str, template: str) -> str:
         if kind == "each":
             raise TemplateError("{each:…} must be a whole word or variable name; {all:…} makes a list with commas")
-        indexes = range(1 if kind == "first" else len(self.nodes))
-        chosen = (index for index in indexes if kind != "others" or index != self.index)
-        return ",".join(replace(self, index=index).text(template) for index in chosen)
+        indexes = list(range(len(self.nodes)))
+        if kind == "first":
+            indexes = [0]
+        elif kind == "others":
+            indexes = [index for index in indexes if index != self.index]
+        return ",".join(replace(self, index=index).text(template) for index in indexes)
 
     def _value(self, name: str | None, variable: str) -> str:
         if name is None:
@@ -108,6 +135,7 @@ class Placeholders:
 
 
 def _closing_brace(template: str, start: int) -> int:
+    """Return the position of the brace that closes the one opened before ``start``."""
     depth = 1
     while (end := template.find("}", start)) >= 0:
         depth += template.count("{", start, end) - 1
@@ -125,21 +153,25 @@ def program_position(command: Sequence[str]) -> int:
 def check_size(spec: LaunchSpec, nodes: int) -> None:
     """Raise TemplateError if the launch's lists are nested too deeply, or if its templates would get too long in a
     cluster of this size. Nothing is filled in, since each level of lists multiplies the text."""
-    given = {name: len(value) for name, value in spec.variables.items()}
-    longest_given = max(given.values(), default=0)
+    # First the launch's own variables, whose templates can use the variables that the user gave.
+    given_sizes = {name: len(value) for name, value in spec.variables.items()}
+    longest_given = max(given_sizes.values(), default=0)
 
     def size_in_env(template: str) -> int:
         return _filled_size(template, nodes, lambda _: longest_given)
 
     total = 0
-    sizes = {}
+    variable_sizes = {}
     for name, value in spec.env.items():
-        sizes[name] = size_in_env(value)
-        total += size_in_env(name) + sizes[name] * (nodes if name.startswith(_EACH) else 1)
-    sizes |= given
-    longest = max(sizes.values(), default=0)  # for a variable whose name has a placeholder
+        variable_sizes[name] = size_in_env(value)
+        copies = nodes if name.startswith(_EACH) else 1
+        total += size_in_env(name) + variable_sizes[name] * copies
+
+    # Then the commands and files, which can use both kinds of variables.
+    variable_sizes |= given_sizes
+    longest = max(variable_sizes.values(), default=0)  # for a variable whose name has a placeholder
     for template in (*spec.command, *spec.setup, *spec.after_start, *spec.files.values()):
-        total += _filled_size(template, nodes, lambda name: sizes.get(name, longest))
+        total += _filled_size(template, nodes, lambda name: variable_sizes.get(name, longest))
     if total > MAX_FILLED_CHARS:
         raise TemplateError(
             f"with {nodes} nodes, its placeholders would take about {total:,} characters; "
@@ -156,15 +188,16 @@ def _filled_size(template: str, nodes: int, size_of_variable: Callable[[str], in
         )
     size = 0
     at = 0
-    while found := _PLACEHOLDER.search(template, at):
-        size += found.end() - at
-        at = found.end()
-        if found["variable"]:
-            size += size_of_variable(found["variable"])
-        elif found["list"]:
+    while placeholder := _PLACEHOLDER.search(template, at):
+        size += placeholder.end() - at
+        at = placeholder.end()
+        if placeholder["variable"]:
+            size += size_of_variable(placeholder["variable"])
+        elif placeholder["list"]:
             end = _closing_brace(template, at)
-            item = 1 + _filled_size(template[at:end], nodes, size_of_variable, depth + 1)
-            size += end - at + (item if found["list"] == "first" else item * nodes)
+            item_size = 1 + _filled_size(template[at:end], nodes, size_of_variable, depth + 1)  # with its comma
+            items = 1 if placeholder["list"] == "first" else nodes
+            size += end - at + item_size * items
             at = end + 1
     return size + len(template) - at
 
@@ -174,26 +207,35 @@ def node_values(
 ) -> dict[str, str]:
     """Return the placeholders' values for the node ``number`` (from 1). ``ports`` belong to `LaunchSpec.ports`.
     The values are those without a relay."""
-    host, _, port = url.partition("://")[2].rpartition(":")
+    _, _, address = url.partition("://")
+    host, _, port = address.rpartition(":")
     here = spec.source if spec.kind is LaunchKind.CONFMAN else spec.source.parent
     built_in = (number, number - 1, f"node-{number}", folder, host, port, url, nodes, here, secret)
-    setup_folder = f"{folder.rpartition('/')[0]}/{SETUP_FOLDER}"
-    own_ports = dict(zip(("port", *spec.ports), map(str, (port, *ports)), strict=True))
-    return {
-        **dict(zip(BUILT_IN, map(str, built_in), strict=True)),
-        "setup_dir": setup_folder,
-        "api_key_file": f"{setup_folder}/{API_KEY_FILE}",
-        PROXY: "",
-        **own_ports,
-        **{RELAY_PREFIX + name: number for name, number in own_ports.items()},
-    }
+    values = {name: str(value) for name, value in zip(BUILT_IN, built_in, strict=True)}
+
+    cluster_folder, _, _ = folder.rpartition("/")
+    values["setup_dir"] = f"{cluster_folder}/{SETUP_FOLDER}"
+    values["api_key_file"] = f"{cluster_folder}/{SETUP_FOLDER}/{API_KEY_FILE}"
+    values[PROXY] = ""
+
+    own_ports = {"port": port}
+    for name, own_port in zip(spec.ports, ports, strict=True):
+        own_ports[name] = str(own_port)
+    values |= own_ports
+    values |= {RELAY_PREFIX + name: own_port for name, own_port in own_ports.items()}
+    return values
 
 
 def relay_placeholders(spec: LaunchSpec) -> tuple[str, ...]:
     """Return the names of the launch's placeholders that lead through the relay, such as ``relay:raft``."""
     templates = (*spec.command, *spec.setup, *spec.after_start, *spec.env, *spec.env.values(), *spec.files.values())
-    names = {found["name"] or "" for template in templates for found in _PLACEHOLDER.finditer(template)}
-    return tuple(sorted(name for name in names - {*spec.ports} if name == PROXY or name.startswith(RELAY_PREFIX)))
+    names = set()
+    for template in templates:
+        for placeholder in _PLACEHOLDER.finditer(template):
+            name = placeholder["name"] or ""
+            if name == PROXY or name.startswith(RELAY_PREFIX):
+                names.add(name)
+    return tuple(sorted(names.difference(spec.ports)))
 
 
 def supports_relay(spec: LaunchSpec) -> bool:
@@ -202,12 +244,14 @@ def supports_relay(spec: LaunchSpec) -> bool:
 
 def secrets_of(spec: LaunchSpec, node: Placeholders) -> set[str]:
     """Return the secrets in a node's variables, commands and files."""
-    found = set[str]()
-    for command in map(node.command, filter(None, (spec.command, spec.setup, spec.after_start))):
-        found |= secrets_in_variables(command.variables) | secrets_in_command(command.words)
+    secrets = set[str]()
+    for templates in (spec.command, spec.setup, spec.after_start):
+        if templates:
+            command = node.command(templates)
+            secrets |= secrets_in_variables(command.variables) | secrets_in_command(command.words)
     for template in spec.files.values():
-        found |= secrets_in_text(node.text(template))
-    return found
+        secrets |= secrets_in_text(node.text(template))
+    return secrets
 
 
 def placeholders_of(spec: LaunchSpec, nodes: Sequence[Mapping[str, str]], index: int) -> Placeholders:

@@ -50,11 +50,12 @@ def is_file(system: str) -> bool:
 
 def from_plugin(name: str, kind: type[Plugin], options: Mapping[str, str]) -> System:
     """Instantiate the plug-in class ``kind`` with its options, as the `System` called ``name``."""
-    if unknown := options.keys() - kind.options.keys() - {LEADER_ONLY}:
+    own_options = {key: value for key, value in options.items() if key != LEADER_ONLY}
+    if unknown := own_options.keys() - kind.options.keys():
         raise UsageError(f"--system-option {min(unknown)}: {name} takes {', '.join(kind.options) or 'no options'}")
+    # The options are set before __init__ runs, which may check them.
     plugin = kind.__new__(kind)
-    # before __init__, which may check them
-    plugin.options = {**kind.options, **{key: value for key, value in options.items() if key != LEADER_ONLY}}
+    plugin.options = {**kind.options, **own_options}
     kind.__init__(plugin)
     return PluginSystem(name, plugin, leader_only=LEADER_ONLY in options)
 
@@ -82,46 +83,65 @@ class Systems(Mapping[str, System]):
         return next(reference for reference, loaded in list(self._loaded.items()) if loaded is system)
 
     def _load(self, reference: str) -> System:
-        source, _, query = reference.partition("?")
-        source, options = unquote(source), dict(parse_qsl(query, keep_blank_values=True))
+        quoted_source, _, query = reference.partition("?")
+        source = unquote(quoted_source)
+        options = dict(parse_qsl(query, keep_blank_values=True))
         if not (source in self or is_file(reference) or source in installed()):
             raise UsageError(f"--system {source}: no such plug-in is installed")
         try:
-            with contextlib.redirect_stdout(sys.stderr):
-                if source in self:
-                    found = self[source]
-                    found = type(found.plugin) if isinstance(found, PluginSystem) else found  # type: ignore[assignment]
-                else:
-                    found = _find_single_system(
-                        _import_plugin_file(source) if is_file(reference) else installed()[source].load()
-                    )
-            if isinstance(found, type) and issubclass(found, Plugin):
-                return from_plugin(Path(source).name, found, options)
+            with contextlib.redirect_stdout(sys.stderr):  # a plug-in may print while it is imported
+                definition = self._definition_of(source, in_file=is_file(reference))
+            if isinstance(definition, type) and issubclass(definition, Plugin):
+                return from_plugin(Path(source).name, definition, options)
             if options:
                 raise UsageError(f"--system-option {min(options)}: {source} takes no options")
-            return cast(System, found() if isinstance(found, type) else found)
+            return cast(System, definition() if isinstance(definition, type) else definition)
         except UsageError:
             raise
         except (Exception, SystemExit) as error:
             raise UsageError(f"--system {source}: {failure_text(error)}") from None
 
+    def _definition_of(self, source: str, *, in_file: bool) -> Any:
+        """Return what a name or a file defines: a `Plugin` class, or a `System` or its class."""
+        if source in self:
+            built_in = self[source]
+            if isinstance(built_in, PluginSystem):
+                return type(built_in.plugin)  # to make another instance, with other options
+            return built_in
+        if in_file:
+            return _find_single_system(_import_plugin_file(source))
+        return _find_single_system(installed()[source].load())
+
 
 def _import_plugin_file(path: str) -> ModuleType:
-    module = sys.modules[f"system_plugin:{path}"] = ModuleType(f"system_plugin:{path}")
+    module = ModuleType(f"system_plugin:{path}")
+    sys.modules[module.__name__] = module
     module.__file__ = path
     exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))
     return module
 
 
-def _find_single_system(found: Any) -> Any:
+def _find_single_system(loaded: Any) -> Any:
     """Return the given `Plugin` or `System`, or the only one that the given module defines."""
-    candidates = [found]
-    if isinstance(found, ModuleType):
-        classes = [one for one in vars(found).values() if isinstance(one, type) and one.__module__ == found.__name__]
-        candidates = [one for one in classes if not any(one in other.__bases__ for other in classes)]
-    systems = [one for one in candidates if hasattr(one, "status_reader") or Plugin in getattr(one, "__mro__", ())]
+    candidates = _leaf_classes(loaded) if isinstance(loaded, ModuleType) else [loaded]
+    systems = [candidate for candidate in candidates if _is_system_or_plugin(candidate)]
     if len(systems) != 1:
         raise PluginError(f"expected one subclass of confman_tui.plugin.Plugin, found {len(systems)}")
-    if inspect.isabstract(systems[0]):
-        raise PluginError(f"{systems[0].__name__} lacks {', '.join(sorted(systems[0].__abstractmethods__))}")
-    return systems[0]
+    (system,) = systems
+    if inspect.isabstract(system):
+        raise PluginError(f"{system.__name__} lacks {', '.join(sorted(system.__abstractmethods__))}")
+    return system
+
+
+def _leaf_classes(module: ModuleType) -> list[Any]:
+    """Return the classes that the module defines itself, except for those that are a base of another one."""
+    all_classes = [value for value in vars(module).values() if isinstance(value, type)]
+    own_classes = [cls for cls in all_classes if cls.__module__ == module.__name__]
+    bases: list[type] = []
+    for cls in own_classes:
+        bases += cls.__bases__
+    return [cls for cls in own_classes if cls not in bases]
+
+
+def _is_system_or_plugin(candidate: Any) -> bool:
+    return hasattr(candidate, "status_reader") or Plugin in getattr(candidate, "__mro__", ())

@@ -1,4 +1,9 @@
-"""Logs what the nodes returned for each key, and repeats the durability check from such a log."""
+"""Logs what the nodes returned for each key, and repeats the durability check from such a log.
+
+After a run, the durability check reads each written key back from every node. Those responses go into the run's
+history as `Kind.VERIFY` operations, with flags in their ``revision`` field. So a saved history has all that is needed
+to check it again without the cluster.
+"""
 
 from __future__ import annotations
 
@@ -24,15 +29,17 @@ def read_back_operations(
     """Yield the `Kind.VERIFY` operations of a key, given a hash of its value on each node (``values``). Nodes that
     agree share one operation, with their URLs joined by spaces. ``behind`` and ``healed`` set `BEHIND` and `HEALED`.
     An `ERROR_RESPONSE` becomes a failed operation."""
-    nodes: dict[tuple[int, int], list[str]] = {}
+    nodes_by_response: dict[tuple[int, int], list[str]] = {}
     for node, value in values.items():
-        flags = (BEHIND if node in behind else 0) | (HEALED if healed else 0)
-        nodes.setdefault((value, flags), []).append(node)
-    for (value, flags), alike in nodes.items():
+        flags = HEALED if healed else 0
+        if node in behind:
+            flags |= BEHIND
+        nodes_by_response.setdefault((value, flags), []).append(node)
+    for (value, flags), nodes in nodes_by_response.items():
         has_failed = value == ERROR_RESPONSE
         read = NO_VALUE if has_failed else value
         outcome = WriteOutcome.REFUSED if has_failed else WriteOutcome.ACKNOWLEDGED
-        yield Operation(Kind.VERIFY, namespace, key, read, at, at, " ".join(alike), outcome, revision=flags)
+        yield Operation(Kind.VERIFY, namespace, key, read, at, at, " ".join(nodes), outcome, revision=flags)
 
 
 def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Operation]]]:
@@ -51,12 +58,18 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
     """Repeat the verification from a complete log. ``recorded`` supplies only what the log lacks: the nodes and keys
     that could not be read, and phantoms that appeared after the run was saved."""
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
-    for wanted, reads in read_back_keys(log):
-        digests = {node: read.value if read.ok else ERROR_RESPONSE for read in reads for node in read.node.split()}
-        states = {node: wanted.classify(digest) for node, digest in digests.items()}
-        behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
-        healed = bool(reads[0].revision & HEALED)
-        counts.count_key(reads[0].namespace, reads[0].key, wanted, states, behind, healed=healed, digests=digests)
+    for expectation, reads in read_back_keys(log):
+        digests = {}
+        behind = []
+        for read in reads:
+            for node in read.node.split():
+                digests[node] = read.value if read.ok else ERROR_RESPONSE
+                if read.revision & BEHIND:
+                    behind.append(node)
+        states = {node: expectation.classify(digest) for node, digest in digests.items()}
+        first = reads[0]
+        healed = bool(first.revision & HEALED)
+        counts.count_key(first.namespace, first.key, expectation, states, behind, healed=healed, digests=digests)
     counts.phantom += recorded.late
     unread = recorded.unread + max(0, recorded.checked - counts.checked + counts.untouched)
     return replace(counts.apply_to(recorded, log.outcome_counts()), unread=unread, broken=recorded.broken)

@@ -1,6 +1,10 @@
 """Measures how long each node did not serve reads while another node did, from polls and reads of registers (test
 keys). A node serves nothing if it refuses connections, or is silent for a reader's timeout. Only reads show whether a
-node that responds to polls serves reads too. No I/O."""
+node that responds to polls serves reads too. No I/O.
+
+Example: A serves nothing from 0 to 10 s, and B and C serve nothing from 0 to 2 s. Those 2 s are an outage of the whole
+cluster, and count for no node. So A was unavailable for 8 s, and B and C not at all.
+"""
 
 from __future__ import annotations
 
@@ -58,24 +62,33 @@ class _FailureTracker(msgspec.Struct):
     periods: list[Period] = msgspec.field(default_factory=list)
 
     def record_failure(self, sent_at: float, ended_at: float, *, refused: bool) -> None:
-        if sent_at - self.last_failed_at > self.max_pause_s:
-            self.record_success(sent_at, sent_at)
+        if self._has_paused(sent_at):
+            self.record_success(sent_at, sent_at)  # only to end the earlier period
         if self.failing_since is None:
-            self.failing_since, self.refused = sent_at, False
-        self.refused, self.last_failed_at = self.refused or refused, ended_at
+            self.failing_since = sent_at
+            self.refused = False
+        self.refused = self.refused or refused
+        self.last_failed_at = ended_at
 
     def record_success(self, sent_at: float, responded_at: float) -> None:
         self.periods.extend(self._current_period(sent_at, responded_at))
         self.failing_since = None
+
+    def _has_paused(self, next_sent_at: float) -> bool:
+        return next_sent_at - self.last_failed_at > self.max_pause_s
 
     def periods_until(self, end: float) -> list[Period]:
         return [*self.periods, *self._current_period(end, end)]
 
     def _current_period(self, next_sent_at: float, end: float) -> list[Period]:
         """Return the ongoing failure period, if any: it needs a refusal, or silence for ``timeout_s``."""
-        since, paused = self.failing_since, next_sent_at - self.last_failed_at > self.max_pause_s
-        end = self.last_failed_at if paused else end
-        return [(since, end)] if since is not None and (self.refused or end - since >= self.timeout_s) else []
+        if self.failing_since is None:
+            return []
+        if self._has_paused(next_sent_at):
+            end = self.last_failed_at
+        if self.refused or end - self.failing_since >= self.timeout_s:
+            return [(self.failing_since, end)]
+        return []
 
 
 class ReadAvailability:
@@ -106,43 +119,64 @@ class ReadAvailability:
     ) -> tuple[NodeAvailability, ...]:
         """Return each node's availability in the observed part of a period. Pass `Basis.READS` only if all nodes were
         read throughout."""
-        without = {node: _merge_and_clip(self._unserved_periods(node, end, basis), start, end) for node in self._nodes}
-        nowhere = [(start, end)]
-        for periods in without.values():
-            nowhere = _intersection(nowhere, periods)
-        gaps = [(one.start, one.end or end) for one in unobserved if not one.node]
-        nowhere = _merge_and_clip([*nowhere, *gaps], start, end)
-        found = []
-        for node, periods in without.items():
-            alone = _total_seconds(periods) - _total_seconds(_intersection(periods, nowhere))
-            times = sum(_total_seconds([one]) - _total_seconds(_intersection([one], nowhere)) > 0 for one in periods)
-            failed = self._failed_polls[node]
-            returned_errors = failed[PollKind.SERVER_ERROR] > failed.total() / 2
-            found.append(NodeAvailability(node, max(0.0, alone), times, basis, returned_errors=returned_errors))
-        return tuple(found)
+        unserved_by_node = {
+            node: _merge_and_clip(self._unserved_periods(node, end, basis), start, end) for node in self._nodes
+        }
+
+        # Time counts against no node if none of them served, or if the whole cluster was not observed.
+        none_served = [(start, end)]
+        for periods in unserved_by_node.values():
+            none_served = _intersection(none_served, periods)
+        not_observed = [(interval.start, interval.end or end) for interval in unobserved if not interval.node]
+        excused = _merge_and_clip(none_served + not_observed, start, end)
+
+        availabilities = []
+        for node, periods in unserved_by_node.items():
+            unserved_s = max(0.0, _seconds_outside(periods, excused))
+            times = sum(_seconds_outside([period], excused) > 0 for period in periods)
+            failed_polls = self._failed_polls[node]
+            returned_errors = failed_polls[PollKind.SERVER_ERROR] > failed_polls.total() / 2
+            availabilities.append(NodeAvailability(node, unserved_s, times, basis, returned_errors=returned_errors))
+        return tuple(availabilities)
 
     def _unserved_periods(self, node: str, end: float, basis: Basis) -> list[Period]:
         clients = [self._polls[node]]
         if basis is Basis.READS:  # otherwise the few reads that time a recovery would count as polls
-            clients += [reader for (at, _), reader in self._readers.items() if at == node]
-        return [period for client in clients for period in client.periods_until(end)]
+            clients += [reader for (read_node, _), reader in self._readers.items() if read_node == node]
+        periods = []
+        for client in clients:
+            periods += client.periods_until(end)
+        return periods
 
 
 def _merge_and_clip(periods: Iterable[Period], start: float, end: float) -> list[Period]:
-    joined: list[Period] = []
-    for since, until in sorted((max(since, start), min(until, end)) for since, until in periods):
+    """Return the periods' parts between ``start`` and ``end``, sorted, with those that overlap merged into one."""
+    clipped = [(max(since, start), min(until, end)) for since, until in periods]
+    merged: list[Period] = []
+    for since, until in sorted(clipped):
         if until <= since:
             continue
-        if joined and since <= joined[-1][1]:
-            joined[-1] = (joined[-1][0], max(until, joined[-1][1]))
+        if merged and since <= merged[-1][1]:
+            previous_since, previous_until = merged.pop()
+            merged.append((previous_since, max(until, previous_until)))
         else:
-            joined.append((since, until))
-    return joined
+            merged.append((since, until))
+    return merged
 
 
-def _intersection(first: Iterable[Period], second: Sequence[Period]) -> list[Period]:
-    pairs = ((max(a, c), min(b, d)) for a, b in first for c, d in second)
-    return [(since, until) for since, until in pairs if since < until]
+def _intersection(periods: Iterable[Period], others: Sequence[Period]) -> list[Period]:
+    overlaps = []
+    for start, end in periods:
+        for other_start, other_end in others:
+            since = max(start, other_start)
+            until = min(end, other_end)
+            if since < until:
+                overlaps.append((since, until))
+    return overlaps
+
+
+def _seconds_outside(periods: Sequence[Period], others: Sequence[Period]) -> float:
+    return _total_seconds(periods) - _total_seconds(_intersection(periods, others))
 
 
 def _total_seconds(periods: Iterable[Period]) -> float:

@@ -1,11 +1,18 @@
 """The one rule for what is a secret: a value whose name suggests a credential, in a variable, a flag, a connection
-string or a configuration file; the password in a URL; and a private key. `confman_tui.core.secret` hides them."""
+string or a configuration file; the password in a URL; and a private key. `confman_tui.core.secret` hides them.
+
+The patterns first find "spans": the places in a text where a secret stands. Those have two uses:
+
+- `shown_text`, `shown_variable` and `redact_secrets` replace the spans in that same text, however short they are.
+- The ``secrets_in_*`` functions return the values at the spans, which are then hidden wherever they appear. So they
+  leave out what would match ordinary text: short values, words such as ``true``, and paths.
+"""
 
 from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 from urllib.parse import unquote
 
@@ -73,6 +80,7 @@ def is_secret_name(name: str) -> bool:
 
 
 def _span_of_value(name: str, text: str, start: int, end: int) -> Iterator[_Span]:
+    """Yield the span from ``start`` to ``end``, if a value of this name is a secret or a login."""
     if is_secret_name(name):
         yield _Span(start, end, is_password=_PASSWORD_NAME.search(name) is not None)
     elif _LOGIN_NAME.search(name) and ":" in text[start:end]:
@@ -80,39 +88,54 @@ def _span_of_value(name: str, text: str, start: int, end: int) -> Iterator[_Span
 
 
 def _named_spans(text: str) -> Iterator[_Span]:
+    """Yield the spans of the values that follow a telling name, as in ``password: x`` or ``--token x``."""
     position = 0
-    while found := _NAMED.search(text, position):
-        position = found.end()
-        name = found["flag"] or found["name"] or found["directive"]
-        name = "password" if name.lower() == "pwd" else name  # in a connection string, unlike the variable PWD
-        if not (is_secret_name(name) or _LOGIN_NAME.search(name)):
+    while named := _NAMED.search(text, position):
+        position = named.end()
+        name = named["flag"] or named["name"] or named["directive"]
+        if name.lower() == "pwd":  # in a connection string, unlike the variable PWD
+            name = "password"
+        is_secret = is_secret_name(name)
+        if not (is_secret or _LOGIN_NAME.search(name)):
             continue
-        value = _VALUE.match(text, position, len(text) if is_secret_name(name) else position + _MAX_LOGIN_CHARS)
+
+        search_end = len(text) if is_secret else position + _MAX_LOGIN_CHARS
+        value = _VALUE.match(text, position, search_end)
         if value is None:
             continue
         form = value.lastgroup or ""
+        start, end = value.span(form)
         if form != "block":
-            yield from _span_of_value(name, text, *value.span(form))
-            position = value.end() if is_secret_name(name) else position
-        elif name.lower().endswith("s"):  # such as the tokens of Consul
-            items = _QUOTED_ITEM.finditer(text, *value.span(form))
-            yield from (_Span(*item.span(1)) for item in items if not item[2])
+            yield from _span_of_value(name, text, start, end)
+            if is_secret:
+                position = value.end()
+        elif name.lower().endswith("s"):  # a block of several secrets, such as the tokens of Consul
+            for item in _QUOTED_ITEM.finditer(text, start, end):
+                is_key = item[2] is not None  # a colon or an equals sign follows
+                if not is_key:
+                    yield _Span(*item.span(1))
 
 
 def _spans_in_text(text: str) -> Iterator[_Span]:
     yield from _named_spans(text)
-    yield from (_Span(*found.span(found.lastgroup or 0), is_login=True) for found in _LOGIN_IN_URL.finditer(text))
-    yield from (_Span(*found.span(1)) for found in _PRIVATE_KEY.finditer(text))
-    yield from (_Span(*found.span()) for found in _CONFMAN_API_KEY.finditer(text))
+    for login in _LOGIN_IN_URL.finditer(text):
+        yield _Span(*login.span(login.lastgroup or 0), is_login=True)
+    for private_key in _PRIVATE_KEY.finditer(text):
+        yield _Span(*private_key.span(1))
+    for api_key in _CONFMAN_API_KEY.finditer(text):
+        yield _Span(*api_key.span())
 
 
 def _spans_in_command(words: Sequence[str]) -> Iterator[list[_Span]]:
     """Yield the spans of each word. The value of a flag is the rest of its word, or the next word, spaces included."""
     for before, word in zip(("", *words), words, strict=False):
         spans = list(_spans_in_text(word))
-        if (whole := _WHOLE_WORD.fullmatch(word)) and (word.startswith("-") or not _NEXT_SETTING.search(word)):
-            spans += _span_of_value(whole["name"], word, *whole.span("value"))
-        if re.fullmatch(r"(?:--?|/)[\w.:-]+", before) and word and not word.startswith("-"):
+        is_flag = word.startswith("-")
+        name_and_value = _WHOLE_WORD.fullmatch(word)
+        if name_and_value and (is_flag or not _NEXT_SETTING.search(word)):
+            spans += _span_of_value(name_and_value["name"], word, *name_and_value.span("value"))
+        follows_flag = re.fullmatch(r"(?:--?|/)[\w.:-]+", before)
+        if follows_flag and word and not is_flag:
             spans += _span_of_value(before, word, 0, len(word))
         yield spans
 
@@ -126,40 +149,53 @@ def _values_at(text: str, span: _Span) -> Iterator[str]:
     """Yield the secret, and each part of it that may appear alone, such as a line or one of a list of keys."""
     whole = text[span.start : span.end]
     name, colon, password = whole.partition(":")
-    if span.is_login and not colon:
+    if span.is_login and not colon:  # a long user name without a password is a token
         values = [name] if len(name) >= _MIN_TOKEN_AS_USER_CHARS else []
     elif span.is_login:
         values = [password]
     elif _is_a_path(whole):
         return
     else:
-        values = [whole, *re.split(r"[\n,]", whole), re.split("[;&]", whole)[0]]
-        values += [] if password.startswith("//") else [password]
+        values = [whole]
+        values += re.split(r"[\n,]", whole)
+        values.append(re.split("[;&]", whole)[0])  # without any settings that follow it
+        if not password.startswith("//"):  # the rest of a URL is no password
+            values.append(password)
     min_chars = _MIN_PASSWORD_CHARS if span.is_password or span.is_login else _MIN_SECRET_CHARS
     for value in map(str.strip, values):
         if len(value) >= min_chars and not (_NO_SECRET.fullmatch(value) or _is_a_path(value)):
-            yield from (value, unquote(value))
+            yield value
+            yield unquote(value)
+
+
+def _secrets_at(text: str, spans: Iterable[_Span]) -> set[str]:
+    secrets = set[str]()
+    for span in spans:
+        secrets.update(_values_at(text, span))
+    return secrets
 
 
 def secrets_in_text(text: str) -> set[str]:
     """Return the secrets in a configuration file, a script, a URL or a connection string."""
-    return {value for span in _spans_in_text(text) for value in _values_at(text, span)}
+    return _secrets_at(text, _spans_in_text(text))
 
 
 def secrets_in_command(words: Sequence[str]) -> set[str]:
-    found = zip(words, _spans_in_command(words), strict=True)
-    return {value for word, spans in found for span in spans for value in _values_at(word, span)}
+    secrets = set[str]()
+    for word, spans in zip(words, _spans_in_command(words), strict=True):
+        secrets |= _secrets_at(word, spans)
+    return secrets
 
 
 def _secrets_by_name(name: str, text: str) -> set[str]:
-    return {value for span in _span_of_value(name, text, 0, len(text)) for value in _values_at(text, span)}
+    return _secrets_at(text, _span_of_value(name, text, 0, len(text)))
 
 
 def secrets_in_variables(variables: Mapping[str, str]) -> set[str]:
-    found = set[str]()
+    secrets = set[str]()
     for name, text in variables.items():
-        found |= secrets_in_text(text) | _secrets_by_name(name, text)
-    return found
+        secrets |= secrets_in_text(text) | _secrets_by_name(name, text)
+    return secrets
 
 
 def remember_inherited(variables: Mapping[str, str]) -> None:
@@ -172,13 +208,15 @@ def remember_inherited(variables: Mapping[str, str]) -> None:
 
 
 def _without(text: str, spans: list[_Span], replacement: str, hide_known: _Hide = hide) -> str:
+    """Replace the spans, of which overlapping ones count as one, and hide the known secrets in the rest."""
     parts = []
     position = 0
     for span in sorted(spans):
         if span.start >= position:
             parts += [hide_known(text[position : span.start], replacement), replacement]
         position = max(position, span.end)
-    return "".join((*parts, hide_known(text[position:], replacement)))
+    parts.append(hide_known(text[position:], replacement))
+    return "".join(parts)
 
 
 def shown_text(text: str, hide_known: _Hide = hide) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from confman_tui.settings.values.input_text import describe_character, normalise_input, quote_input
@@ -60,25 +61,30 @@ def add_missing_url_schemes(addresses: str, *, tls: bool) -> str:
 def parse_server_name(value: str) -> str:
     """Parse the host name or IP address to expect in a server's TLS certificate."""
     name = normalise_input(value)
-    if not re.fullmatch(r"(?ai)(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*|[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}", name):
+    host_name_or_ipv4 = r"(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*"
+    ipv6 = r"[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}"
+    if not re.fullmatch(f"(?ai){host_name_or_ipv4}|{ipv6}", name):
         raise ValueError(f"{quote_input(value)} must be a host name without scheme or port, such as server.dc1.consul")
     return name
 
 
 def parse_terminal_size(value: str) -> tuple[int, int]:
-    found = re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", normalise_input(value).lower())
-    if found is None or not (60 <= int(found[1]) <= 250 and 20 <= int(found[2]) <= 100):
-        raise ValueError(f"{quote_input(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
-    return int(found[1]), int(found[2])
+    if size := re.fullmatch(r"(?a)([0-9]{1,4}) ?[x×*] ?([0-9]{1,4})", normalise_input(value).lower()):
+        columns = int(size[1])
+        rows = int(size[2])
+        if 60 <= columns <= 250 and 20 <= rows <= 100:
+            return columns, rows
+    raise ValueError(f"{quote_input(value)} must be columns and rows from 60x20 to 250x100, such as 120x40")
 
 
 def ports(value: str) -> tuple[int, ...]:
     """Parse one to nine different ports, or ``auto`` (an empty tuple: free ports are chosen)."""
     if normalise_input(value).lower() == "auto":
         return ()
-    port, example = integer_parser(1, 65_535), "6100,6200,6300"
+    parse_port = integer_parser(1, 65_535)
+    example = "6100,6200,6300"
     try:
-        numbers = tuple(port(part) for part in split_list(value, port, example))
+        numbers = tuple(parse_port(part) for part in split_list(value, parse_port, example))
     except AmbiguousNumberError:
         raise
     except ValueError:
@@ -113,13 +119,11 @@ def format_host_port(host: str, port: int) -> str:
 def election_timeout(value: str) -> tuple[int, int]:
     """Parse a range of milliseconds such as ``150-300``. A single time T means the range from T to twice T."""
     low, dash, high = normalise_input(value).partition("-")
-    min_s, max_s = 0.05, 60.0
-    time = seconds(min_s, max_s, "", default_unit="ms")
-    try:
-        found = round(time(low) * 1000), round(time(high) * 1000) if dash else 2 * round(time(low) * 1000)
-    except ValueError:
-        found = (0, 0)
-    if not 0 < found[0] < found[1]:
-        allowed = "a time in ms from 50 to 60000 or two, the lower one first, such as 500 or 150-300"
-        raise ValueError(f"{quote_input(value)} must be {allowed}")
-    return found
+    parse_seconds = seconds(0.05, 60.0, "", default_unit="ms")
+    with suppress(ValueError):
+        low_ms = round(parse_seconds(low) * 1000)
+        high_ms = round(parse_seconds(high) * 1000) if dash else 2 * low_ms
+        if 0 < low_ms < high_ms:
+            return low_ms, high_ms
+    allowed = "a time in ms from 50 to 60000 or two, the lower one first, such as 500 or 150-300"
+    raise ValueError(f"{quote_input(value)} must be {allowed}")

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cell, Cells, drawn_over, write_text
 from confman_tui.tui.charts.palette import LANE_GLYPHS
 
-DOWNTIME_GLYPH, STALL_GLYPH = "░", "▒"
-FAULT_LINE, LEADER_LINE, CURSOR_LINE = "┆", "│", "┃"
+DOWNTIME_GLYPH = "░"
+STALL_GLYPH = "▒"
+FAULT_LINE = "┆"
+LEADER_LINE = "│"
+CURSOR_LINE = "┃"
 LOAD_CHANGE_GLYPH = "⇅"
 _CROSSABLE_GLYPHS = frozenset(
     (*BAR_GLYPHS[1:], *LANE_GLYPHS.values(), DOWNTIME_GLYPH, STALL_GLYPH, "/", FAULT_LINE, LEADER_LINE)
@@ -30,10 +33,13 @@ class MarkSpec:
 def draw_marks(rows: Sequence[Cells], marks: Sequence[MarkSpec], left: int) -> None:
     """Draw the marks' lines through the rows, and their labels into the first, from the column ``left`` on."""
     for mark in marks:
-        # a bar's top and a low bar stay visible
-        crossed = [
-            row for row in rows if row[mark.column] == BLANK or (row[mark.column][0] == "█" and row is not rows[-1])
-        ]
+        crossed = []
+        for row in rows:
+            cell = row[mark.column]
+            # A bar's top and a low bar stay visible, so only its full cells above the lowest row are crossed.
+            is_inside_bar = cell[0] == "█" and row is not rows[-1]
+            if cell == BLANK or is_inside_bar:
+                crossed.append(row)
         draw_vertical_line(crossed, mark.column, LEADER_LINE, mark.role)
     for start, label, role in resolve_label_overlaps(marks, left, len(rows[0])):
         write_text(rows[0], start, label, role)
@@ -52,17 +58,30 @@ def draw_load_changes(rows: Sequence[Cells], marks: Sequence[MarkSpec], left: in
 
 
 def resolve_label_overlaps(marks: Sequence[MarkSpec], left: int, right: int) -> list[tuple[int, str, str]]:
-    """Return (first column, label, colour role) of the labels that fit before the next mark; the last ones win. A label
-    moves left of its line only at the right edge and as a last resort, since it may seem to name the line before."""
-    placed, free = list[tuple[int, str, str]](), right + 1
-    for mark in sorted(marks, key=lambda mark: mark.column)[::-1]:
-        beside = [(mark.column + 1, label) for label in mark.labels]
-        before = [(mark.column - len(label), label) for start, label in beside if start + len(label) > right]
-        fitting = (one for one in (*beside, *before) if left <= one[0] and one[0] + len(one[1]) < free)
-        if found := next(fitting, None):
-            placed.append((*found, mark.role))
-        free = min(free, mark.column, found[0] if found else free)
+    """Return (first column, label, colour role) of the labels that fit before the next mark. They are placed from
+    right to left, so the last ones win."""
+    from_left = sorted(marks, key=lambda mark: mark.column)
+    placed = []
+    taken_from = right + 1
+    for mark in reversed(from_left):
+        for start, label in _label_positions(mark, right):
+            if left <= start and start + len(label) < taken_from:
+                placed.append((start, label, mark.role))
+                taken_from = start
+                break
+        taken_from = min(taken_from, mark.column)
     return placed
+
+
+def _label_positions(mark: MarkSpec, right: int) -> Iterator[tuple[int, str]]:
+    """Yield (first column, label) of each way to label the mark, the best first. A label moves left of its line only
+    at the right edge and as a last resort, since it may seem to name the line before."""
+    beside_line = mark.column + 1
+    for label in mark.labels:
+        yield beside_line, label
+    for label in mark.labels:
+        if beside_line + len(label) > right:
+            yield mark.column - len(label), label
 
 
 def draw_vertical_line(rows: Sequence[Cells], column: int, glyph: str, role: str) -> None:
@@ -79,7 +98,10 @@ def shade(rows: Sequence[Cells], columns: range, fill: Cell) -> None:
     def shaded(cell: Cell) -> Cell:
         if cell == BLANK:
             return fill
-        return cell if " on " in cell[1] or "reverse" in cell[1] else (cell[0], f"{cell[1]} on {background}")
+        glyph, role = cell
+        if " on " in role or "reverse" in role:  # it has a background of its own
+            return cell
+        return glyph, f"{role} on {background}"
 
     for row in rows:
         row[columns.start : columns.stop] = map(shaded, row[columns.start : columns.stop])

@@ -1,4 +1,9 @@
-"""The graphs that the table of a node's metrics declares, and the cluster's commits."""
+"""The graphs that the table of a node's metrics (`NODE_METRICS`) declares, and the graph of the cluster's commits.
+
+A metric's values come from one of three sources: scrapes of the node's Prometheus metrics, readings of its process,
+or "assessments" of the cluster's health (`ClusterHealth`). Each value becomes a period of time, and each column shows
+the highest value of the periods that cover it.
+"""
 
 from __future__ import annotations
 
@@ -36,14 +41,10 @@ class NodeMetricPlot(TimePlot):
         if self.metric.source is MetricSource.HEALTH:
             return self._plot_members(view)
         grid = view.grid
-        lines = [
-            Series(
-                view.names(node),
-                member_role(place),
-                grid.peaks(self._periods(view.history, node, grid.start, grid.end)),
-            )
-            for place, node in enumerate(view.history.nodes)
-        ]
+        lines = []
+        for place, node in enumerate(view.history.nodes):
+            periods = self._periods(view.history, node, grid.start, grid.end)
+            lines.append(Series(view.names(node), member_role(place), grid.peaks(periods)))
         return Plot(self.graph.title, lines=lines, min_top=self.graph.min_top)
 
     def _periods(self, history: History, node: str, start: float, end: float) -> Iterator[_Period]:
@@ -59,15 +60,16 @@ class NodeMetricPlot(TimePlot):
 
     def _plot_members(self, view: PlotView) -> Plot:
         """Plot the members by name, since some may have no endpoint that is polled."""
-        known = _assessments(view)
-        lines = [
-            Series(name, member_role(place), values)
-            for place, (name, values) in enumerate(_assessed_peaks(view, known, self._member_values).items())
-        ]
-        idle = (
-            (before.at, health.at) for before, health in pairwise(known) if any(map(self._was_timed, health.members))
-        )
-        return Plot(self.graph.title, lines=lines, min_top=self.graph.min_top, gaps=gaps_while_idle(view, lines, idle))
+        assessments = _assessments(view)
+        peaks_by_name = _assessed_peaks(view, assessments, self._member_values)
+        lines = [Series(name, member_role(place), peaks) for place, (name, peaks) in enumerate(peaks_by_name.items())]
+
+        observed = []
+        for before, health in pairwise(assessments):
+            if any(self._was_timed(member) for member in health.members):
+                observed.append((before.at, health.at))
+        gaps = gaps_while_idle(view, lines, observed)
+        return Plot(self.graph.title, lines=lines, min_top=self.graph.min_top, gaps=gaps)
 
     def _member_values(self, health: ClusterHealth) -> Iterator[tuple[str, float | None]]:
         for member in health.members:
@@ -88,8 +90,11 @@ class CommitsPlot(TimePlot):
     def plot(self, view: PlotView) -> Plot:
         peaks = _assessed_peaks(view, _assessments(view), lambda health: [("", health.commits_per_s)])
         bars = [Series("", "ok", values) for values in peaks.values()]
-        # a bar of no height would look like a gap
-        zeros = [Series("", bar.role, [value if value == 0 else None for value in bar.values]) for bar in bars]
+        # A bar of no height would look like a gap, so zeros are drawn as a line.
+        zeros = []
+        for bar in bars:
+            only_zeros = [value if value == 0 else None for value in bar.values]
+            zeros.append(Series("", bar.role, only_zeros))
         return Plot("Raft commits/s", bars=bars, lines=zeros, gaps=gaps_while_idle(view, bars, ()))
 
 
@@ -100,14 +105,19 @@ def _assessments(view: PlotView) -> list[ClusterHealth]:
 
 def _assessed_peaks(
     view: PlotView,
-    known: list[ClusterHealth],
+    assessments: list[ClusterHealth],
     named_values: Callable[[ClusterHealth], Iterable[tuple[str, float | None]]],
 ) -> Mapping[str, ColumnValues]:
-    """Return each name's columns. A value stands for the time since the previous assessment, if that was polled."""
-    periods = dict[str, list[_Period]]()
+    """Return the columns for each name that ``named_values`` finds in the assessments. A value stands for the time
+    since the previous assessment, or since polling resumed after a pause."""
+    periods_by_name: dict[str, list[_Period]] = {}
     unpolled = unpolled_periods(view.history.timeline, view.grid.start, view.grid.end)
-    for before, health in pairwise([*known[:1], *known]):
-        since = max([before.at, *(min(end, health.at) for start, end in unpolled if start < health.at)])
+    # The first assessment has no previous one, and is paired with itself.
+    for before, health in pairwise(assessments[:1] + assessments):
+        since = before.at
+        for pause_start, pause_end in unpolled:
+            if pause_start < health.at:
+                since = max(since, min(pause_end, health.at))
         for name, value in named_values(health):
-            periods.setdefault(name, []).append((since, health.at, value))
-    return {name: view.grid.peaks(found) for name, found in periods.items()}
+            periods_by_name.setdefault(name, []).append((since, health.at, value))
+    return {name: view.grid.peaks(periods) for name, periods in periods_by_name.items()}

@@ -1,4 +1,8 @@
-"""Checks the key bindings of the settings file before the TUI starts: a mistyped key would silently do nothing."""
+"""Checks the key bindings of the settings file before the TUI starts: a mistyped key would silently do nothing.
+
+A "keymap" maps an action's ID to its keys, separated by commas, such as ``{"failures": "f,f3"}``. An action that is
+not in it has its default key, and one with an empty text has none.
+"""
 
 from __future__ import annotations
 
@@ -24,44 +28,65 @@ _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) |
 def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
     """Validate the keymap and return it. An action whose default key the user gave to another action is left without a
     key. Raises `UsageError` for an unknown action or key, or one key for two actions."""
-    for action, keys in keymap.items():
-        if action not in ACTIONS_BY_ID:
-            known = ", ".join(sorted(ACTIONS_BY_ID))
-            raise UsageError(f"keys: the action {clean(action, 40)!r} is not known; known are {known}")
+    for action_id, keys in keymap.items():
+        _check_binding(action_id, keys)
+    action_id_by_key = _action_ids_by_key(keymap)
+
+    without_key = {}
+    for action in ACTIONS:
+        taken_by = action_id_by_key.get(action.key)
+        if taken_by is not None and {taken_by, action.id} != KEY_SHARING_ACTIONS:
+            without_key[action.id] = ""
+    return {**without_key, **keymap}
+
+
+def _check_binding(action_id: str, keys: str) -> None:
+    if action_id not in ACTIONS_BY_ID:
+        known = ", ".join(sorted(ACTIONS_BY_ID))
+        raise UsageError(f"keys: the action {clean(action_id, 40)!r} is not known; known are {known}")
+    for key in _split_key_list(keys):
+        if not _is_valid_key(key):
+            raise UsageError(
+                f"keys: {action_id} = {clean(keys, 40)!r}: there is no key {clean(key, 40)!r}; "
+                "allowed are single characters, f1 to f24, and names such as space, enter, left or plus"
+            )
+
+
+def _action_ids_by_key(keymap: Mapping[str, str]) -> dict[str, str]:
+    """Return the first action of each key. Raises `UsageError` if two actions share a key and may not."""
+    by_key: dict[str, str] = {}
+    for action_id, keys in keymap.items():
         for key in _split_key_list(keys):
-            if not _is_valid_key(key):
+            first_id = by_key.setdefault(_canonical_name(key), action_id)
+            if first_id != action_id and {first_id, action_id} != KEY_SHARING_ACTIONS:
                 raise UsageError(
-                    f"keys: {action} = {clean(keys, 40)!r}: there is no key {clean(key, 40)!r}; "
-                    "allowed are single characters, f1 to f24, and names such as space, enter, left or plus"
+                    f"keys: {first_id} and {action_id} share the key {clean(key, 40)!r}; each needs its own"
                 )
-    taken: dict[str, str] = {}
-    for own, keys in keymap.items():
-        for key in _split_key_list(keys):
-            other = taken.setdefault(_canonical_name(key), own)
-            if other != own and {other, own} != KEY_SHARING_ACTIONS:
-                raise UsageError(f"keys: {other} and {own} share the key {clean(key, 40)!r}; each needs its own")
-    free = [one.id for one in ACTIONS if one.key not in taken or {taken[one.key], one.id} == KEY_SHARING_ACTIONS]
-    return {**{one.id: "" for one in ACTIONS if one.id not in free}, **keymap}
+    return by_key
 
 
 def leaving_keys_to(locustfiles: Iterable[Scenario], keymap: Mapping[str, str]) -> dict[str, str]:
     """Return the keymap with other keys for the views whose letter starts one of the locustfiles."""
     letters = {file.key for file in locustfiles}
-    taken = {key for keys in keymap.values() for key in _split_key_list(keys)}
+    taken: set[str] = set()
+    for keys in keymap.values():
+        taken.update(_split_key_list(keys))
     moved = {}
     for action in ACTIONS:
-        if action.key in letters and (other := _KEYS_BESIDE_LOCUSTFILES.get(action.id)):
-            moved[action.id] = "" if other in taken else other
+        other_key = _KEYS_BESIDE_LOCUSTFILES.get(action.id)
+        if other_key and action.key in letters:
+            moved[action.id] = "" if other_key in taken else other_key
     return {**moved, **keymap}
 
 
 def actions_of_key(key: str, table: KeyTable, keymap: Mapping[str, str]) -> list[Action]:
     """Return the actions that a pressed key, as Textual names it, is bound to."""
-    return [
-        action
-        for action in table.actions
-        if key in map(_canonical_name, _split_key_list(keymap.get(action.id, action.key)))
-    ]
+    actions = []
+    for action in table.actions:
+        own_keys = _split_key_list(keymap.get(action.id, action.key))
+        if key in map(_canonical_name, own_keys):
+            actions.append(action)
+    return actions
 
 
 def name_of_shown_key(shown: str) -> str:
@@ -73,10 +98,13 @@ def name_of_shown_key(shown: str) -> str:
 
 
 def _split_key_list(keys: str) -> list[str]:
-    return [key.strip() for key in keys.split(",")] if keys != "," else [keys]
+    if keys == ",":  # the comma itself
+        return [keys]
+    return [key.strip() for key in keys.split(",")]
 
 
 def _canonical_name(key: str) -> str:
+    """Return Textual's name for a key that is given as a sign, such as ``plus`` for ``+``."""
     if len(key) == 1 and not key.isalnum():
         name = unicodedata.name(key, key).lower().replace("-", "_").replace(" ", "_")
         return KEY_NAME_REPLACEMENTS.get(name, name)
@@ -84,7 +112,7 @@ def _canonical_name(key: str) -> str:
 
 
 def _is_valid_key(key: str) -> bool:
-    bare = key.split("+")[-1] if len(key) > 1 else key
+    bare = key.split("+")[-1] if len(key) > 1 else key  # without modifiers such as "ctrl+"
     if len(bare) == 1:
         return bare.isprintable() and bare != " "
     return bare in _KEY_NAMES or _canonical_name(bare) in _KEY_NAMES

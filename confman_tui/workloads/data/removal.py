@@ -1,5 +1,10 @@
 """Finds and removes the benchmark's data on a cluster, and checks on each member that it is gone. Only our own
-namespaces (`is_benchmark_namespace`) are ever deleted."""
+namespaces (`is_benchmark_namespace`) are ever deleted.
+
+The data comes in "tiers": data sets of different sizes, each with its own namespaces. A running program claims its
+tier, and a tier that another program has claimed is left alone unless the user forces its removal. The
+`SHARED_NAMESPACES` are used with every tier.
+"""
 
 from __future__ import annotations
 
@@ -69,34 +74,42 @@ async def take_inventory(
 
     The namespaces of this process and of the ``expired`` owners count as unclaimed. ``bench-probe`` and
     ``bench-registers`` are included if they have a key, because keys can exist without their namespace."""
-    paths = {namespace.path for namespace in await client.list_namespaces(node)}
-    found = {path for path in paths if is_benchmark_namespace(path)}
-    namesakes = {path.lower() for path in paths - found} if client.system.facts.ignores_case else set()
+    facts = client.system.facts
+    listed = {namespace.path for namespace in await client.list_namespaces(node)}
+    ours = {path for path in listed if is_benchmark_namespace(path)}
+    # On a system that ignores case, the keys of someone's `Bench-Probe` would look like ours.
+    namesakes = {path.lower() for path in listed - ours} if facts.ignores_case else set()
     for shared in SHARED_NAMESPACES:
-        if shared not in found | namesakes and await client.list_entries(node, shared, first=1):
-            found.add(shared)
-    used, free = [], set(found)
-    for tier, owner in (await tier_owners(client, node, tuple(TIERS), expired)).items():
+        if shared not in ours | namesakes and await client.list_entries(node, shared, first=1):
+            ours.add(shared)
+
+    used_tiers = []
+    unclaimed = set(ours)
+    owners = await tier_owners(client, node, tuple(TIERS), expired)
+    for tier, owner in owners.items():
         if owner.is_this_program:
             continue
-        of_tier = {
-            *namespaces_of(TIERS[tier]),
-            *workload_namespaces(tier),
-            owner_namespace(tier),
-            marks_namespace(tier),
-        }
-        used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
+        of_tier = _all_namespaces_of(tier)
+        used_tiers.append(UsedTier(tier, owner, tuple(sorted(ours & of_tier))))
         if not force:
-            free -= {*of_tier, *SHARED_NAMESPACES}
-    count = len(paths - found) if client.system.facts.has_namespaces else 0
-    others = counted(count, "namespace") if count else ""
-    return DataInventory(others, tuple(sorted(free)), tuple(used))
+            unclaimed.difference_update(of_tier, SHARED_NAMESPACES)
+
+    foreign = listed - ours
+    other_data_text = counted(len(foreign), "namespace") if foreign and facts.has_namespaces else ""
+    return DataInventory(other_data_text, tuple(sorted(unclaimed)), tuple(used_tiers))
+
+
+def _all_namespaces_of(tier: str) -> set[str]:
+    return {*namespaces_of(TIERS[tier]), *workload_namespaces(tier), owner_namespace(tier), marks_namespace(tier)}
 
 
 async def require_visible_data(client: ClusterClient, node: str, tier: str | None) -> None:
     """Raise DeniedError if the credentials may hide the benchmark's data of this tier, or of any tier for None."""
-    firsts = [namespaces_of(one)[0] for name, one in TIERS.items() if tier in (None, name)]
-    for namespace in (*firsts, *(() if tier else SHARED_NAMESPACES)):
+    # A tier's first namespace stands for all of them.
+    namespaces = [namespaces_of(TIERS[name])[0] for name in TIERS if tier in (None, name)]
+    if not tier:
+        namespaces += SHARED_NAMESPACES
+    for namespace in namespaces:
         try:
             await client.require_visible(node, namespace)
         except DeniedError as error:
@@ -106,11 +119,11 @@ async def require_visible_data(client: ClusterClient, node: str, tier: str | Non
 def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
     lines = []
     for used in inventory.used_tiers:
-        some = counted(len(used.namespaces), "namespace", grouped=False)
+        count = counted(len(used.namespaces), "namespace", grouped=False)
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
         is_known = used.owner.on_this_machine or used.owner.may_expire
-        word = "in use" if is_known else "claimed from another machine by an earlier version, in use or not"
-        lines.append(f"tier {used.tier}: {some} {word}, by {used.owner}{names}")
+        state = "in use" if is_known else "claimed from another machine by an earlier version, in use or not"
+        lines.append(f"tier {used.tier}: {count} {state}, by {used.owner}{names}")
     return lines
 
 
@@ -149,7 +162,8 @@ async def remove_namespaces(
                 namespaces = [name for name in namespaces if name not in SHARED_NAMESPACES]
     if not namespaces:
         return
-    total, done = 2 * len(namespaces), 0
+    total = 2 * len(namespaces)  # each is emptied twice
+    done = 0
 
     async def delete(name: str) -> None:
         await revoke_registered(client, requests, name)
@@ -256,15 +270,19 @@ async def removal_text(client: ClusterClient, view: ClusterView, namespaces: Col
     members = [(member.name, member.endpoint) for member in membership.members]
     # In a split brain, an endpoint of the other half is in no member list.
     members += [(url, url) for url in view.responding if not (membership.member(url) or url in membership.proxies)]
-    gone = await asyncio.gather(
-        *(_namespaces_removed_on(client, view, endpoint, namespaces) for _, endpoint in members)
-    )
-    if all(gone):
+    checks = [_namespaces_removed_on(client, view, endpoint, namespaces) for _, endpoint in members]
+    results = await asyncio.gather(*checks)
+    if all(results):
         return "removed"
-    states = {True: "removed on", False: "still present on", None: "not checked on"}
-    names = {state: [name for (name, _), seen in zip(members, gone, strict=True) if seen is state] for state in states}
-    parts = [f"{states[state]} {', '.join(names[state])}" for state in states if names[state]]
-    return "; ".join(parts if names[True] else ["deleted through the leader", *parts])
+
+    parts = []
+    if not any(results):
+        parts.append("deleted through the leader")
+    for result, words in ((True, "removed on"), (False, "still present on"), (None, "not checked on")):
+        names = [name for (name, _), own_result in zip(members, results, strict=True) if own_result is result]
+        if names:
+            parts.append(f"{words} {', '.join(names)}")
+    return "; ".join(parts)
 
 
 async def _namespaces_removed_on(
@@ -272,19 +290,23 @@ async def _namespaces_removed_on(
 ) -> bool | None:
     """Return whether a node has applied the deletion within `REMOVAL_CHECK_TIMEOUT_S`; None if its data can't be
     read."""
-    gone = None
     has_own_copy = node == view.leader or not client.system.facts.is_plugin  # a plug-in's followers may forward reads
-    if node is not None and node in view.responding and has_own_copy:
-        with contextlib.suppress(ClusterError, TimeoutError):
-            async with asyncio.timeout(REMOVAL_CHECK_TIMEOUT_S):
-                while not (gone := not await _has_any_namespace(client, node, namespaces)):  # noqa: ASYNC110 (it polls a server)
-                    await asyncio.sleep(_RETRY_S)
-    return gone
+    if node is None or node not in view.responding or not has_own_copy:
+        return None
+    is_gone = None  # until the first response
+    with contextlib.suppress(ClusterError, TimeoutError):
+        async with asyncio.timeout(REMOVAL_CHECK_TIMEOUT_S):
+            while True:
+                is_gone = not await _has_any_namespace(client, node, namespaces)
+                if is_gone:
+                    break
+                await asyncio.sleep(_RETRY_S)
+    return is_gone
 
 
 async def _has_any_namespace(client: ClusterClient, node: str, namespaces: Collection[str]) -> bool:
     if not isinstance(client.system, ForwardsReads):
-        return any(found.path in namespaces for found in await client.list_namespaces(node))
+        return any(listed.path in namespaces for listed in await client.list_namespaces(node))
     for name in namespaces:
         async with contextlib.aclosing(client.each_entry(node, name, values=False, local=True)) as entries:
             if await anext(entries, None) is not None:
