@@ -83,10 +83,13 @@ class ExperimentResult:
     def _own_reasons(self) -> Iterator[ExitReason]:
         """Yield what the comparison adds to the verdict. ``--fail-on worse`` applies to every metric, also beside the
         answer, and needs two different sides and enough pairs to pass."""
-        experiment, decision = self.experiment, self.decision
+        experiment = self.experiment
+        decision = self.decision
         # a failed side has an exit code of its own, which "inconclusive" would outrank
         unproven = EXIT_INCONCLUSIVE if decision.failure is None else EXIT_OK
-        worse = [row.metric for one in self.comparisons for row in one.metrics_with_verdict(ComparisonVerdict.WORSE)]
+        worse = []
+        for comparison in self.comparisons:
+            worse += [row.metric for row in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)]
         if worse:
             word = self.short_answer if decision.worse else f"{words.metrics_text(worse)} worse"
             yield ExitReason(EXIT_REGRESSION, f"worse: {worse_metrics_text(self.comparisons)}", Reason(word))
@@ -109,7 +112,8 @@ class ExperimentResult:
     @property
     def answer(self) -> str:
         text = words.answer_text(self.experiment, self.decision, self.verdict)
-        return "; ".join(filter(None, (text, more_failures_text(self.comparisons))))
+        failures = more_failures_text(self.comparisons)
+        return f"{text}; {failures}" if failures else text
 
     @property
     def beside(self) -> str:
@@ -138,13 +142,14 @@ class ExperimentResult:
 
     def document(self) -> dict[str, Any]:
         """Return the output of ``--json``, which is also the content of ``experiment.json``."""
-        verdict, least_sensitive = self.verdict, self.least_sensitive
+        verdict = self.verdict
+        least_sensitive = self.least_sensitive
         main = least_sensitive.compared if least_sensitive else None
         return {
             "version": __version__,
             "verdict": self.overall,
             "answer": self.answer,
-            "worse": any(one.is_worse for one in self.comparisons),
+            "worse": any(comparison.is_worse for comparison in self.comparisons),
             "aa_test": self.experiment.is_aa_test,
             "detectable": main and rounded(main.detectable),
             "pairs_for_5_percent": main.pairs_needed if main and main.metric.small_change == SMALL_CHANGE else None,
@@ -157,6 +162,6 @@ class ExperimentResult:
                 {"exit_code": reason.code, "word": reason.word, "text": reason.finding.summary}
                 for reason in verdict.reasons
             ],
-            "comparisons": [comparison_document(one) for one in self.comparisons],
+            "comparisons": [comparison_document(comparison) for comparison in self.comparisons],
             **to_json(self.experiment),
         }

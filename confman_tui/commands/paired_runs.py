@@ -1,11 +1,17 @@
-"""Pairs the runs of two sides by scenario and step, and compares each pair."""
+"""Pairs the runs of two sides by scenario and step, and compares each pair.
+
+Each side's runs are expanded to their repeats and steps, and grouped by `_PairKey`. Old and new runs with the same key
+are compared; a key that only one side has is reported as a problem.
+"""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
+from typing import NamedTuple
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
@@ -22,8 +28,17 @@ from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_store import StoredRun, related_runs_in
 
-_PairKey = tuple[str, str, int | None, int]
-"""(kind, scenario, payload bytes, step number in the series). Old and new runs with equal keys are compared."""
+
+class _PairKey(NamedTuple):
+    kind: str
+    scenario: str
+    payload_bytes: int | None
+    """None unless the run is a step of a series."""
+    step_number: int
+    """Counts the steps of a series that are equal in the other fields, from 1."""
+
+
+_RunsByKey = dict[_PairKey, list[StoredRun]]
 
 
 def compare_all(
@@ -32,14 +47,22 @@ def compare_all(
     """Compare two sets of runs per scenario, with their repeats and steps; with ``anyway``, even if their load differs.
     Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable."""
     related_runs_of = cache(related_runs_in)
-    before, after = (_group_by_pair_key(related_runs_of, side) for side in (old, new))
-    saved = [run for folder in {run.folder.parent for run in (*old, *new)} for run in related_runs_of(folder).runs]
+    before = _group_by_pair_key(related_runs_of, old)
+    after = _group_by_pair_key(related_runs_of, new)
+    saved: list[Manifest] = []
+    for folder in {run.folder.parent for run in (*old, *new)}:
+        saved += related_runs_of(folder).runs
     if len(before) == 1 and len(after) == 1:
-        # whatever they are: if they differ, the error says in what
-        return [compare_runs(*before.values(), *after.values(), anyway=anyway, saved=saved)], []
+        # compared even if their keys differ, since the error then says in what
+        (old_runs,) = before.values()
+        (new_runs,) = after.values()
+        return [compare_runs(old_runs, new_runs, anyway=anyway, saved=saved)], []
+
     comparisons = []
     refusals = {}
-    for key in filter(after.__contains__, before):
+    for key in before:
+        if key not in after:
+            continue
         try:
             comparison = compare_runs(before[key], after[key], anyway=anyway, saved=saved)
             comparisons.append(replace(comparison, step=_step_text(after[key][0])))
@@ -47,18 +70,24 @@ def compare_all(
             refusals[key] = error
     if refusals and len(refusals) == len(before) == len(after):
         raise next(iter(refusals.values()))  # the same difference usually rules out all scenarios
+
     problems: list[str] = []
     for key, refusal in refusals.items():
         reason = "not comparable" if isinstance(refusal, NotComparableError) else "no results"
         problems.append(UncomparedRows(str(refusal), [_key_text(key)], reason))
-    for side, runs, others in (("old", before, after), ("new", after, before)):
-        if alone := list(dict.fromkeys(_key_text(key) for key in runs if key not in others)):
-            reason = f"only on the {side} side"
-            text = f"{reason}, so not compared: {one_line(', '.join(sorted(alone)), 400)}; run that on both sides"
-            problems.append(UncomparedRows(text, alone, reason, is_one_sided=True))
+    problems += _only_on_one_side("old", before, after)
+    problems += _only_on_one_side("new", after, before)
     if not comparisons:
         raise UsageError("; ".join(problems) or "there is nothing to compare")
     return sorted(comparisons, key=lambda comparison: comparison.old.started), problems
+
+
+def _only_on_one_side(side: str, own: _RunsByKey, others: _RunsByKey) -> Iterator[UncomparedRows]:
+    titles = list(dict.fromkeys(_key_text(key) for key in own if key not in others))
+    if titles:
+        reason = f"only on the {side} side"
+        text = f"{reason}, so not compared: {one_line(', '.join(sorted(titles)), 400)}; run that on both sides"
+        yield UncomparedRows(text, titles, reason, is_one_sided=True)
 
 
 def _step_text(run: StoredRun) -> str:
@@ -72,36 +101,45 @@ def _step_text(run: StoredRun) -> str:
 
 
 def _key_text(key: _PairKey) -> str:
-    kind, scenario, payload, number = key
-    of = f" with {payload:,} bytes" if payload is not None else ""
-    return f"{scenario or kind}{of}{f' (step {number})' if number > 1 else ''}"
+    text = key.scenario or key.kind
+    if key.payload_bytes is not None:
+        text += f" with {key.payload_bytes:,} bytes"
+    if key.step_number > 1:
+        text += f" (step {key.step_number})"
+    return text
 
 
-def _group_by_pair_key(
-    related_runs_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]
-) -> dict[_PairKey, list[StoredRun]]:
-    whole: dict[str, StoredRun] = {}
-    # Two searches try different rates, so only their results are compared.
-    searches = {run.id for run in runs if run.manifest.objective}
-    for run in runs:
-        if run.id not in whole and run.manifest.parent not in searches:
-            parts = _expand_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest)
-            whole |= {part.id: part for part in run.siblings(parts)}
-    found: dict[_PairKey, list[StoredRun]] = {}
-    numbers: dict[tuple[str, str, int | None], int] = {}
-    for run in sorted(whole.values(), key=lambda run: (run.manifest.started, run.id)):
+def _group_by_pair_key(related_runs_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]) -> _RunsByKey:
+    expanded = _with_repeats_and_steps(related_runs_of, runs)
+    runs_by_key: _RunsByKey = {}
+    # The steps of a sweep have the same name and differ in their key count, so they are told apart by their order.
+    steps_so_far: Counter[tuple[str, str, int | None]] = Counter()
+    for run in sorted(expanded, key=lambda run: (run.manifest.started, run.id)):
         manifest = run.manifest
         kind = "drill" if manifest.kind is RunKind.DRILL else "scenario"
-        payload = manifest.payload_bytes if manifest.parent else None
-        number = 1
-        if manifest.parent and manifest.repeat <= 1:
-            # the steps of a sweep have the same name and differ in their key count
-            step = (manifest.parent, manifest.scenario, payload)
-            number = numbers[step] = numbers.get(step, 0) + 1
-        elif manifest.parent:
-            number = numbers.get((manifest.parent, manifest.scenario, payload), 1)
-        found.setdefault((kind, manifest.scenario, payload, number), []).append(run)
-    return found
+        if manifest.parent:
+            alike = (manifest.parent, manifest.scenario, manifest.payload_bytes)
+            if manifest.repeat <= 1:  # later repeats belong to the step of the first
+                steps_so_far[alike] += 1
+            key = _PairKey(kind, manifest.scenario, manifest.payload_bytes, step_number=max(1, steps_so_far[alike]))
+        else:
+            key = _PairKey(kind, manifest.scenario, payload_bytes=None, step_number=1)
+        runs_by_key.setdefault(key, []).append(run)
+    return runs_by_key
+
+
+def _with_repeats_and_steps(
+    related_runs_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]
+) -> list[StoredRun]:
+    """Return each run with its repeats, and the steps of a series in its place; none of them twice."""
+    # Two capacity searches try different rates, so only their results are compared, and not their trials.
+    searches = {run.id for run in runs if run.manifest.objective}
+    by_id: dict[str, StoredRun] = {}
+    for run in runs:
+        if run.id not in by_id and run.manifest.parent not in searches:
+            parts = _expand_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest)
+            by_id |= {part.id: part for part in run.siblings(parts)}
+    return list(by_id.values())
 
 
 def _expand_repeats_and_steps(related_runs: RelatedRuns, run: Manifest) -> Iterator[Manifest]:

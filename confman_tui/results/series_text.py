@@ -1,5 +1,11 @@
-"""Describes a series of runs: where throughput levels off (the knee), the highest sustained rate, or how latency grows
-with the number of keys (the slope)."""
+"""Words what a series has shown. A series has a *step*, a `SeriesPoint`, for each value of the setting that it varies.
+
+Its headline depends on that setting:
+
+- users or payload size: the *knee*, the step at which throughput levels off or begins to fall;
+- the rate: the highest one that the cluster sustained;
+- the number of keys: the *slope*, by how much latency grows with it.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +14,7 @@ from itertools import pairwise
 from math import inf
 
 from confman_tui.core.sizes import format_size
-from confman_tui.core.text.numbers import milliseconds, name_list, rate
+from confman_tui.core.text.numbers import milliseconds, name_list, plural_s, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Measure, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.pacing import THINK_TIME, pacer_of
@@ -36,8 +42,8 @@ def step_value_text(kind: SeriesKind, value: int) -> str:
         return format_size(value)
     if kind in (SeriesKind.RATE, SeriesKind.CAPACITY):
         return f"{value:,}/s"
-    one, many = ("user", "users") if kind is SeriesKind.USERS else ("key", "keys")
-    return f"{value:,} {one if value == 1 else many}"
+    noun = "user" if kind is SeriesKind.USERS else "key"
+    return f"{value:,} {noun}{plural_s(value)}"
 
 
 def series_headline_texts(series: RunSeries) -> list[str]:
@@ -47,13 +53,15 @@ def series_headline_texts(series: RunSeries) -> list[str]:
 def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
     if series.capacity is not None:
         return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.result_text, series.capacity.short_result_text)]
+    metrics = []
     if series.kind is SeriesKind.RATE:
-        shape = [highest_sustained_rate_summary(series)]
+        metrics.append(highest_sustained_rate_summary(series))
     elif series.kind is SeriesKind.ENTRIES:
-        shape = [metric for name in series.scenarios if (metric := _latency_slope_summary(series, name))]
-    else:
-        shape = [_knee_summary(series)] if len(usable_points(series)) >= MIN_KNEE_POINTS else []
-    return [*shape, *_failed_steps_summary(series), *_standstills_summary(series)]
+        slopes = [_latency_slope_summary(series, scenario) for scenario in series.scenarios]
+        metrics += [slope for slope in slopes if slope]
+    elif len(usable_points(series)) >= MIN_KNEE_POINTS:
+        metrics.append(_knee_summary(series))
+    return metrics + _failed_steps_summary(series) + _standstills_summary(series)
 
 
 def think_time_text(series: RunSeries) -> str:
@@ -84,8 +92,14 @@ def _standstills_summary(series: RunSeries) -> list[HeadlineMetric]:
 
 def _has_failed_requests(point: SeriesPoint) -> bool:
     """Return whether any repeat had failures, or ran to its end without any response."""
-    runs = (run for result in point.results if not result.load_standstills for run in repetitions_of(result))
-    return any(run.failures or not (run.requests or run.stopped_early) for run in runs)
+    for result in point.results:
+        if result.load_standstills:
+            continue
+        for run in repetitions_of(result):
+            got_no_response = not run.requests and not run.stopped_early
+            if run.failures or got_no_response:
+                return True
+    return False
 
 
 def _shape_text(points: Sequence[SeriesPoint]) -> str:
@@ -102,25 +116,27 @@ def _shape_text(points: Sequence[SeriesPoint]) -> str:
         case CurveShape.LEVELLED_OFF:
             return f"throughput levelled off, with {step_text(points[-1])}"
         case CurveShape.UNCLEAR:
-            rates = [rps for point in points for rps in values_of(point.results[0], "rps")]
+            rates = []
+            for point in points:
+                rates += values_of(point.results[0], "rps")
             return f"throughput was between {rate(min(rates))} and {rate(max(rates))} req/s"
 
 
 def _knee_summary(series: RunSeries) -> HeadlineMetric:
+    """Name the knee, and say what throughput does beyond it."""
     points = usable_points(series)
     knee = knee_of(series)
     if knee is None:
-        if series.kind is SeriesKind.USERS:
-            return HeadlineMetric(HeadlineTopic.THROUGHPUT, _shape_text(points))
-        rates = [median_rps(point) for point in points]
-        share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
-        return HeadlineMetric(HeadlineTopic.OTHER, f"{step_value_text(series.kind, points[-1].value)} gets {share}")
-    rps, p99 = (median_of(knee.results[0], measure) for measure in ("rps", "p99_us"))
-    line = f"knee at {step_value_text(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
-    best = max((point for point in points if point.value >= knee.value), key=median_rps)
+        return _summary_without_knee(series.kind, points)
+    rps = median_of(knee.results[0], "rps")
+    p99_us = median_of(knee.results[0], "p99_us")
+    line = f"knee at {step_value_text(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99_us)} ms"
+
+    from_knee_on = [point for point in points if point.value >= knee.value]
     if shape_of([knee, points[-1]]) is CurveShape.FELL:
-        lowest = min(median_rps(point) for point in points if point.value >= knee.value)
+        lowest = min(median_rps(point) for point in from_knee_on)
         return HeadlineMetric(HeadlineTopic.THROUGHPUT, f"{line}; beyond it throughput falls to {rate(lowest)} req/s")
+    best = max(from_knee_on, key=median_rps)
     gain = median_rps(best) / median_rps(knee) - 1
     if series.kind is SeriesKind.PAYLOAD:
         detail = ""
@@ -131,16 +147,25 @@ def _knee_summary(series: RunSeries) -> HeadlineMetric:
     return HeadlineMetric.with_detail(HeadlineTopic.THROUGHPUT, line, detail)
 
 
+def _summary_without_knee(kind: SeriesKind, points: Sequence[SeriesPoint]) -> HeadlineMetric:
+    if kind is SeriesKind.USERS:
+        return HeadlineMetric(HeadlineTopic.THROUGHPUT, _shape_text(points))
+    rates = [median_rps(point) for point in points]
+    share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
+    return HeadlineMetric(HeadlineTopic.OTHER, f"{step_value_text(kind, points[-1].value)} gets {share}")
+
+
 def _latency_slope_summary(series: RunSeries, scenario: str) -> HeadlineMetric | None:
     slopes = []
-    unknown = ""
+    caveat = ""
     for measure in ("p50_us", "p99_us"):
-        line = slope_of(series, scenario, measure)
-        if line is not None:
-            slopes.append(f"{measure.removesuffix('_us')} {slope_text(line)}")
-            unknown = " (of 2 steps: noise not known)" if line.slope_margin is None else ""
-    text = f"{scenario}, ms per 1,000 keys: {', '.join(slopes)}"
-    return HeadlineMetric.with_detail(HeadlineTopic.P99, text, unknown) if slopes else None
+        fit = slope_of(series, scenario, measure)
+        if fit is not None:
+            slopes.append(f"{measure.removesuffix('_us')} {slope_text(fit)}")
+            caveat = " (of 2 steps: noise not known)" if fit.slope_margin is None else ""
+    if not slopes:
+        return None
+    return HeadlineMetric.with_detail(HeadlineTopic.P99, f"{scenario}, ms per 1,000 keys: {', '.join(slopes)}", caveat)
 
 
 def slope_text(fit: LinearFit) -> str:
@@ -152,18 +177,18 @@ def slope_text(fit: LinearFit) -> str:
 
 def insignificant_change_lines(series: RunSeries) -> list[str]:
     """Name consecutive steps whose throughput (in a key-count sweep, median latency) differs only by noise."""
+    is_key_sweep = series.kind is SeriesKind.ENTRIES
+    measure: Measure = "p50_us" if is_key_sweep else "rps"
+    label = "p50" if is_key_sweep else "req/s"
     lines = []
-    measure: Measure
-    measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
     for before, after in pairwise(usable_points(series)):
-        for earlier, other in zip(before.results, after.results, strict=True):
-            apart = difference(values_of(earlier, measure), values_of(other, measure), measure)
-            if apart is not None and apart.within_noise and apart.noise is not None:
-                lines.append(
-                    f"{earlier.name}, {step_value_text(series.kind, before.value)} to "
-                    f"{step_value_text(series.kind, after.value)}: "
-                    f"{name} {apart.change * 100:+.1f} %, within the noise ({relative_margin_text(apart.noise)})"
-                )
+        steps = f"{step_value_text(series.kind, before.value)} to {step_value_text(series.kind, after.value)}"
+        for earlier, later in zip(before.results, after.results, strict=True):
+            compared = difference(values_of(earlier, measure), values_of(later, measure), measure)
+            if compared is not None and compared.within_noise and compared.noise is not None:
+                change = f"{label} {compared.change * 100:+.1f} %"
+                noise = relative_margin_text(compared.noise)
+                lines.append(f"{earlier.name}, {steps}: {change}, within the noise ({noise})")
     return lines
 
 
@@ -177,16 +202,20 @@ def _planned_s(run: ScenarioResult, series: RunSeries, offered_rate: int) -> flo
 def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
     """Describe the highest rate that every repeat achieved without a failure, and what the next rate achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if is_whole_step(point.results[0])]
+    # the lowest median stands for the latency without queueing
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
-    kept_up: list[str] = []
+    kept_up = ""
     for offered, result in steps:
         has_failures = any(run.failures for run in repetitions_of(result))
         piled_up = any(fell_behind(run, _planned_s(run, series, offered), idle_s) for run in result.parts or [result])
         if has_failures or piled_up or not achieved_rate(result, offered):
-            worst = " in its worst run" if result.repeats else ""
-            clauses = [*kept_up, f"{offered:,}/s achieved {rate(min(values_of(result, 'rps')))} req/s{worst}"]
-            return HeadlineMetric(HeadlineTopic.THROUGHPUT, "; ".join(clauses), clauses[0])
-        kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(median_of(result, 'p99_us'))} ms"]
+            fell_short = f"{offered:,}/s achieved {rate(min(values_of(result, 'rps')))} req/s"
+            if result.repeats:
+                fell_short += " in its worst run"
+            if not kept_up:
+                return HeadlineMetric(HeadlineTopic.THROUGHPUT, fell_short, fell_short)
+            return HeadlineMetric(HeadlineTopic.THROUGHPUT, f"{kept_up}; {fell_short}", kept_up)
+        kept_up = f"keeps up with {offered:,} req/s at p99 {milliseconds(median_of(result, 'p99_us'))} ms"
     if not kept_up:
         return HeadlineMetric(HeadlineTopic.OTHER, "no step was completed")
-    return HeadlineMetric(HeadlineTopic.THROUGHPUT, kept_up[0])
+    return HeadlineMetric(HeadlineTopic.THROUGHPUT, kept_up)

@@ -4,6 +4,7 @@ These functions walk the tree, and replace a leaf in it."""
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import chain
 from typing import TypeVar, cast
 
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
@@ -21,7 +22,7 @@ def runs_in(result: AnyResult) -> list[ScenarioResult]:
         case DrillResult():
             return [] if result.load is None else [result.load]
         case RunSeries():
-            return [run for step in result.results for run in runs_in(step)]
+            return list(chain.from_iterable(runs_in(step) for step in result.results))
 
 
 def saved_id_of(result: AnyResult) -> str:
@@ -39,9 +40,10 @@ def with_run(result: _Result, run: ScenarioResult) -> _Result:
     if isinstance(result, DrillResult):
         changed = replace(result, load=run)
     elif isinstance(result, RunSeries):
-        points = (
-            replace(point, results=tuple(with_run(step, run) for step in point.results)) for point in result.points
-        )
+        points = []
+        for point in result.points:
+            results = tuple(with_run(step, run) for step in point.results)
+            points.append(replace(point, results=results))
         changed = replace(result, points=tuple(points))
     elif result.parts:
         repeats = repeated([with_run(part, run) for part in result.parts])

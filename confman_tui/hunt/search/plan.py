@@ -1,9 +1,19 @@
-"""Turns the command line of ``confman-tui hunt``, or the dashboard's form, into its patterns and trials' settings."""
+"""Turns the command line of ``confman-tui hunt``, or the dashboard's form, into its patterns and trials' settings.
+
+A *pattern* is a named schedule of faults. Of the patterns for a cluster of this size,
+
+- some are *left out*, because they can't work here (they need the relay, say);
+- the others are *possible*. Random schedules are put together from their faults;
+- those of the possible ones that ``--pattern`` asks for and ``--skip`` spares are *planned*: each gets a trial.
+
+Every trial is an ordinary headless run, with a workload file and ``--faults`` of its own.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import Path
 from random import Random
 
@@ -46,7 +56,7 @@ _WEIGHTS = {
     OperationKind.CAS: 8,
     OperationKind.PUT: 8,
 }
-"""In the order in which shrinking removes them."""
+"""The weight of each operation in a trial's load, in the order in which shrinking removes them."""
 _WORKLOAD_FIELDS = """\
 name = "trial"
 users = 24
@@ -80,15 +90,20 @@ class HuntPlan:
     @property
     def has_random_trials(self) -> bool:
         skipped = self.hunt.skipped
-        if RANDOM in skipped or all(skipped_fault_in([step], skipped) for step in self._random_faults):
+        are_all_faults_skipped = all(skipped_fault_in([step], skipped) for step in self._random_faults)
+        if RANDOM in skipped or are_all_faults_skipped:
             return False
         return not self.settings.pattern_names or RANDOM in self.settings.pattern_names
 
     @property
     def _random_faults(self) -> list[FaultStep]:
+        """The steps from which random schedules are drawn."""
         possible = {pattern.name: pattern for pattern in self.patterns}
-        sources = [possible[name] for name in SOURCES_OF_RANDOM if name in possible]
-        return [step for pattern in sources for step in pattern.faults(self.election_timeout_s)]
+        steps: list[FaultStep] = []
+        for name in SOURCES_OF_RANDOM:
+            if name in possible:
+                steps += possible[name].faults(self.election_timeout_s)
+        return steps
 
     @property
     def search_s(self) -> float:
@@ -100,13 +115,13 @@ class HuntPlan:
         return announcement_text(self.hunt, self.settings.watch_s, DEFAULT_SEARCH_S if self.has_random_trials else None)
 
     def named_setups(self) -> dict[str, TrialSetup]:
-        return {
-            pattern.name: setup_of(
-                pattern.faults(self.election_timeout_s), self.hunt.operations, lose_unsynced=pattern.lose_unsynced
-            )
-            for pattern in self.patterns
-            if pattern.name in self.hunt.planned_patterns
-        }
+        """Return the setup of each planned pattern, by its name."""
+        setups = {}
+        for pattern in self.patterns:
+            if pattern.name in self.hunt.planned_patterns:
+                faults = pattern.faults(self.election_timeout_s)
+                setups[pattern.name] = setup_of(faults, self.hunt.operations, lose_unsynced=pattern.lose_unsynced)
+        return setups
 
     def random_setups(self) -> Iterator[TrialSetup]:
         """Yield the same endless sequence for the same seed and cluster, without the setups with a skipped fault."""
@@ -114,9 +129,10 @@ class HuntPlan:
         random = Random(self.hunt.seed)
         for faults in random_schedules(self.hunt.seed + 1, self._random_faults, self.election_timeout_s):
             has_kill = any(step.verb == "kill" for step in faults)
-            loses = random.random() < _SHARE_LOSING_UNSYNCED and may_lose_unsynced and has_kill
+            # drawn for every schedule, so that skipping one does not change the later ones
+            lose_unsynced = random.random() < _SHARE_LOSING_UNSYNCED and may_lose_unsynced and has_kill
             if not skipped_fault_in(faults, self.hunt.skipped):
-                yield setup_of(faults, self.hunt.operations, lose_unsynced=loses)
+                yield setup_of(faults, self.hunt.operations, lose_unsynced=lose_unsynced)
 
     def settings_of_trial(self, setup: TrialSetup, workload_file: Path) -> Settings:
         """Resolve a trial's flags. Neither variables nor the settings file add to them. Raises UsageError."""
@@ -131,27 +147,32 @@ def workload_text(setup: TrialSetup, value_bytes: int = _VALUE_BYTES) -> str:
 
 
 def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
-    """Raises UsageError."""
+    """Choose the patterns, the operations and the flags of the trials. Raises UsageError."""
     settings = resolved.settings
     _refuse_unsuitable_settings(resolved)
     system = CONFMAN if settings.system == AUTO else SYSTEMS[reference(settings.system, dict(settings.system_options))]
+
     patterns = patterns_for(settings.demo_nodes, has_relay=FaultInjectionMethods.from_settings(settings).has_relay)
     left_out = list(_left_out_patterns(patterns, resolved))
-    possible = tuple(pattern for pattern in patterns if not any(pattern.name in group.patterns for group in left_out))
+    left_out_names = set(chain.from_iterable(group.patterns for group in left_out))
+    possible = tuple(pattern for pattern in patterns if pattern.name not in left_out_names)
+
     wanted = settings.pattern_names
-    for group in left_out:
-        if refused := [name for name in wanted if name in group.patterns]:
-            raise UsageError(f"--pattern {refused[0]} is one of those that are left out, since {group.why}")
     skipped = tuple(dict.fromkeys(settings.skipped))
+    _refuse_left_out_choice(wanted, left_out)
     refuse_skipped_choice(wanted, patterns, skipped)
     skipped_names = tuple(skipped_patterns(patterns, skipped))
-    remaining = [pattern.name for pattern in possible if pattern.name not in skipped_names]
+    planned = [pattern.name for pattern in possible if pattern.name not in skipped_names]
+    if wanted:
+        planned = [name for name in planned if name in wanted]
+    wants_only_named_patterns = wanted and RANDOM not in wanted
+
     hunt = Hunt(
         tested=hide_in_own_text(settings.local_cluster_text),
         seed=settings.seed or 0,
         started=now(),
-        planned_patterns=tuple(name for name in remaining if not wanted or name in wanted),
-        left_out=tuple(_with_skipped(left_out, skipped_names)) if not wanted or RANDOM in wanted else (),
+        planned_patterns=tuple(planned),
+        left_out=() if wants_only_named_patterns else tuple(_with_skipped(left_out, skipped_names)),
         operations=remaining_operations(_operations_of(system), skipped),
         skipped=skipped,
         keep_going=settings.keep_going,
@@ -167,6 +188,13 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     if not (hunt.planned_patterns or plan.has_random_trials):
         raise UsageError("--skip leaves no pattern that can be tried on this cluster")
     return plan
+
+
+def _refuse_left_out_choice(wanted: Sequence[str], left_out: Sequence[LeftOut]) -> None:
+    for group in left_out:
+        for name in wanted:
+            if name in group.patterns:
+                raise UsageError(f"--pattern {name} is one of those that are left out, since {group.why}")
 
 
 def _election_timeout_s(settings: Settings, system: System) -> float:
@@ -216,7 +244,8 @@ def _given_trial_flags(resolved: ResolvedSettings) -> Flags:
     """Return the trials' settings that the user has given in any source, as flags."""
     flags: dict[str, str | Sequence[str]] = {}
     for name in sorted(TRIAL_FLAGS):
-        origin, setting = resolved.origins[name], BY_NAME[name]
+        origin = resolved.origins[name]
+        setting = BY_NAME[name]
         follows_from_launch = name in ("demo", "system") and resolved.settings.launch_spec is not None
         if origin.rank is not Rank.DEFAULT and origin.text is not None and not follows_from_launch:
             flags[name] = setting.split_values(origin.text) if setting.many else origin.text
@@ -236,26 +265,29 @@ def _allowed_staleness(settings: Settings, system: System) -> str:
 
 
 def _left_out_patterns(patterns: Sequence[Pattern], resolved: ResolvedSettings) -> Iterator[LeftOut]:
+    """Yield the groups of patterns that can't be tried: those on links without the relay, and those that test fsync."""
     settings = resolved.settings
-    methods = FaultInjectionMethods.from_settings(settings)
-    needing_links = [
-        pattern.name
-        for pattern in patterns
-        if any(step.kind is not None and step.kind.affects_links for step in pattern.faults(1.0))
-    ]
-    if not methods.has_relay:
-        yield LeftOut(tuple(needing_links), f"they need {missing_relay_text(settings.system)}")
-    losing = tuple(pattern.name for pattern in patterns if pattern.lose_unsynced)
+    if not FaultInjectionMethods.from_settings(settings).has_relay:
+        on_links = tuple(pattern.name for pattern in patterns if _affects_links(pattern))
+        yield LeftOut(on_links, f"they need {missing_relay_text(settings.system)}")
+
+    testing_fsync = tuple(pattern.name for pattern in patterns if pattern.lose_unsynced)
     if resolved.origins["lose-unsynced"].rank is not Rank.DEFAULT and not settings.lose_unsynced:
-        yield LeftOut(losing, "fsync is not tested with --lose-unsynced=no", is_by_request=True)
+        yield LeftOut(testing_fsync, "fsync is not tested with --lose-unsynced=no", is_by_request=True)
     elif why := why_unsynced_data_is_unknown():
-        yield LeftOut(losing, f"fsync can't be tested: {why}")
+        yield LeftOut(testing_fsync, f"fsync can't be tested: {why}")
+
+
+def _affects_links(pattern: Pattern) -> bool:
+    steps = pattern.faults(1.0)  # any election timeout will do
+    return any(step.kind is not None and step.kind.affects_links for step in steps)
 
 
 def _with_skipped(left_out: Sequence[LeftOut], skipped_names: tuple[str, ...]) -> Iterator[LeftOut]:
     """Yield the groups, with the skipped patterns in a group of their own: nobody needs a warning about those."""
     for group in left_out:
-        if names := tuple(name for name in group.patterns if name not in skipped_names):
+        names = tuple(name for name in group.patterns if name not in skipped_names)
+        if names:
             yield LeftOut(names, group.why, group.is_by_request)
     if skipped_names:
         yield LeftOut(skipped_names, SKIPPED, is_by_request=True)

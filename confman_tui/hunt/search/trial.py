@@ -1,4 +1,11 @@
-"""Turns a finished run on a new cluster into a hunt's trial."""
+"""Turns a finished run on a new cluster into a hunt's trial.
+
+A trial ends in one of three ways:
+
+- It shows *violations*, such as lost data or a crash. It then keeps what happened, for the hunt's page.
+- It shows none, and *counts* as evidence that the store withstood its faults.
+- It shows none, but does not count, for example because too few writes were acknowledged; ``why_not_counted`` says why.
+"""
 
 from __future__ import annotations
 
@@ -38,25 +45,47 @@ _MAX_VIOLATION_TIMES = 2
 def concluded_trial(trial: HuntTrial, fresh: FreshRun, pause: Pause | None = None) -> HuntTrial:
     """Return the trial with what its run has shown. ``pause`` is set if this program stood still meanwhile."""
     command = fresh.session.result
-    run = command.scenarios[0] if command.scenarios else None
-    names = NodeNames({**fresh.node_names, **command.node_names, **(run.node_names if run else {})})
-    found = {} if run is None else violations_in(run)
+    run = command.scenarios[0] if command.scenarios else None  # None if it ended before its load
+    names_in_run = run.node_names if run else {}
+    names = NodeNames({**fresh.node_names, **command.node_names, **names_in_run})
+
     taken_port = taken_port_in(fresh)
-    if pause is not None or taken_port or not fresh.finished:
-        found.pop(ViolationKind.NO_RECOVERY, None)
-        found.pop(ViolationKind.FAILING_OPERATION, None)
-    found |= crashes_in(fresh)
-    if full_disk := full_disk_in(fresh, run):
-        found.clear()
-    violations = tuple(_violation(kind, found[kind], fresh, run, names) for kind in ViolationKind if kind in found)
-    if run is None:
-        violations = tuple(structs.replace(crash, advice=advice_without_run(fresh)) for crash in violations)
+    full_disk = full_disk_in(fresh, run)
+    was_disturbed = pause is not None or bool(taken_port) or not fresh.finished
+    # a full disk may explain any violation
+    violations = () if full_disk else _violations(fresh, run, names, was_disturbed=was_disturbed)
     trial = structs.replace(trial, violations=violations, on_busy_machine=fresh.is_on_busy_machine)
     if not violations:
-        why = _why_not_counted(trial, fresh, run, names) if pause is None else pause_text(*pause)
-        trial = structs.replace(trial, why_not_counted=full_disk or taken_port or why)
+        other_reason = _why_not_counted(trial, fresh, run, names) if pause is None else pause_text(*pause)
+        trial = structs.replace(trial, why_not_counted=full_disk or taken_port or other_reason)
     if run is None:
         return trial
+    return _with_details_of(run, trial, names)
+
+
+def _violations(
+    fresh: FreshRun, run: ScenarioResult | None, names: NodeNames, *, was_disturbed: bool
+) -> tuple[Violation, ...]:
+    """Return the violations that the run and its nodes' crashes show, the worst first."""
+    finding_by_kind = {} if run is None else violations_in(run)
+    if was_disturbed:
+        # these two may be the disturbance's doing, and not the store's
+        finding_by_kind.pop(ViolationKind.NO_RECOVERY, None)
+        finding_by_kind.pop(ViolationKind.FAILING_OPERATION, None)
+    finding_by_kind |= crashes_in(fresh)
+
+    violations = []
+    for kind in ViolationKind:
+        if kind in finding_by_kind:
+            violation = _violation(kind, finding_by_kind[kind], fresh, run, names)
+            if run is None:
+                violation = structs.replace(violation, advice=advice_without_run(fresh))
+            violations.append(violation)
+    return tuple(violations)
+
+
+def _with_details_of(run: ScenarioResult, trial: HuntTrial, names: NodeNames) -> HuntTrial:
+    """Add what the run has tested and, for the worst violation, what happened."""
     trial = structs.replace(
         trial,
         run_id=run.run_id,
@@ -65,11 +94,12 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, pause: Pause | None = Non
         checked_operations=checked_operations_of(run),
         dropped_bytes=dropped_bytes_of(run),
     )
-    if not violations:
-        coverage = "" if run.verification is None else names.in_quoted_text(run.verification.note)
-        return structs.replace(trial, notes=(coverage,) if coverage else ())
-    happenings = _happenings(run, violations[0].finding, names)
-    notes = _notes_on_files(run, violations[0].kind, names)
+    if not trial.violations:
+        unchecked = "" if run.verification is None else names.in_quoted_text(run.verification.note)
+        return structs.replace(trial, notes=(unchecked,) if unchecked else ())
+    worst = trial.violations[0]
+    happenings = _happenings(run, worst.finding, names)
+    notes = _notes_on_files(run, worst.kind, names)
     return structs.replace(trial, happenings=happenings, notes=notes, kept_data=run.node_data)
 
 
@@ -81,7 +111,9 @@ def _other_writes(run: ScenarioResult) -> int:
 def _violation(
     kind: ViolationKind, finding: Finding, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames
 ) -> Violation:
-    if (narrowed := narrowed_to(kind, finding, names)) is not None:
+    """Word the finding now, while its whole run is at hand. Violations of worse kinds are taken out of it."""
+    narrowed = narrowed_to(kind, finding, names)
+    if narrowed is not None:
         return Violation(kind, replace(narrowed, statements=()), advice_for_run(narrowed, run))
     shown = shown_finding(finding, [] if run is None else [run], names)
     logged: tuple[Happening, ...] = ()
@@ -91,14 +123,18 @@ def _violation(
 
 
 def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames) -> str:
-    if (error := fresh.start_error or fresh.error) is not None:
+    """Return why a trial without a violation proves nothing; empty if it counts."""
+    error = fresh.start_error or fresh.error
+    if error is not None:
         return str(error)
     if run is None or not fresh.finished:
         return HUNT_WAS_STOPPED
-    if (obstacle := obstacle_in(run, needs_every_fault=trial.pattern != RANDOM)) is not None:
-        first = replace(obstacle, statements=obstacle.statements[:1])
-        return finding_text(first, names)
-    if (undecided := undecided_check_of(run)) is not None:
+    obstacle = obstacle_in(run, needs_every_fault=trial.pattern != RANDOM)
+    if obstacle is not None:
+        with_first_statement = replace(obstacle, statements=obstacle.statements[:1])
+        return finding_text(with_first_statement, names)
+    undecided = undecided_check_of(run)
+    if undecided is not None:
         return f"the check of {undecided.check} was undecided: {finding_text(undecided, names)}"
     if run.outcome.writes_ok < MIN_ACKNOWLEDGED_WRITES:
         return f"only {run.outcome.writes_ok} of the load's writes were acknowledged"
@@ -106,12 +142,16 @@ def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | No
 
 
 def _notes_on_files(run: ScenarioResult, violation: ViolationKind, names: NodeNames) -> tuple[str, ...]:
-    findings = [found for found in run.findings if found.check in (UNSYNCED_DATA, NODE_DATA)]
-    if violation is ViolationKind.CRASH:  # a demo node's exit reason says that it does not fsync
-        findings = [_without_blame_on_demo(found) for found in findings]
-    return tuple(
-        f"{found.check}: {finding_text(found, names)}" for found in findings if found != POWER_CUT_KEPT_UNSYNCED
-    )
+    """Say what happened to the nodes' files: which unsynced data was dropped, and where their data was kept."""
+    notes = []
+    for finding in run.findings:
+        if finding.check not in (UNSYNCED_DATA, NODE_DATA):
+            continue
+        if violation is ViolationKind.CRASH:  # a demo node's exit reason says that it does not fsync
+            finding = _without_blame_on_demo(finding)
+        if finding != POWER_CUT_KEPT_UNSYNCED:
+            notes.append(f"{finding.check}: {finding_text(finding, names)}")
+    return tuple(notes)
 
 
 def _without_blame_on_demo(finding: Finding) -> Finding:
@@ -120,6 +160,7 @@ def _without_blame_on_demo(finding: Finding) -> Finding:
 
 
 def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tuple[Happening, ...]:
+    """List the run's first leader, its faults and elections, and the violation's first moments, in order of time."""
     started = first_request_at(run)
     first_leader = run.elections[0].old_leader if run.elections else None
     happenings = [Happening(0.0, f"{names(first_leader)} leads")] if first_leader else []
@@ -137,6 +178,8 @@ def _faults_of(run: ScenarioResult, names: NodeNames) -> Iterator[Happening]:
     """Yield the faults and undos that took place, with one line for all the nodes of a step."""
     done = (fault for fault in run.faults if not fault.not_done)
     for (kind, _), group in groupby(done, lambda fault: (fault.kind, fault.step)):
-        first, *others = group
-        nodes = name_list(names(fault.node) for fault in (first, *others))
-        yield Happening(first.offset_s, format_fault(kind, nodes, first.amount, first.peer and names(first.peer)))
+        faults = list(group)
+        first = faults[0]
+        nodes = name_list(names(fault.node) for fault in faults)
+        peer = first.peer and names(first.peer)
+        yield Happening(first.offset_s, format_fault(kind, nodes, first.amount, peer))

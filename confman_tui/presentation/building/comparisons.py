@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import compress
 
 import msgspec
 
@@ -41,26 +40,34 @@ GLYPH_BY_TONE: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "p
 def comparison_page(
     comparisons: Sequence[RunComparison], problems: Sequence[str] = (), *, reset_key: str = "", with_graphs: bool = True
 ) -> ResultPage:
-    """Build the page of the comparisons; ``problems`` say which runs were left out. ``reset_key`` is the
-    dashboard's key that resets the data, if it has one."""
+    """Build the page of the comparisons: the answer, the bars, each scenario's metrics, and then notes and runs.
+
+    ``problems`` say which runs were left out. ``reset_key`` is the dashboard's key that resets the data, if it has one.
+    """
     warnings = remark_fields(_comparison_warnings(comparisons, problems, reset_key))["warnings"]
-    room = max(0, comparison_notes.MAX_BRIEF_NOTES - len(warnings))
-    sections = [_overview_section(comparisons, problems, max_notes=room)]
+    room_for_notes = max(0, comparison_notes.MAX_BRIEF_NOTES - len(warnings))
+    sections = [_overview_section(comparisons, problems, max_notes=room_for_notes)]
     if len(comparisons) > 1:
-        sections.append(Section.main(Table("", (), (), comparison_notes.sides_texts(comparisons))))
-    differed = NO_TABLE
+        sections.append(Section.main(_only_notes(comparison_notes.sides_texts(comparisons))))
+
+    previous_differences = NO_TABLE
     for comparison in comparisons:
-        if (table := _differing_settings_table(comparison)) != differed:
-            differed = table
-            sections.append(Section(table, place="wide"))
+        differences = _differing_settings_table(comparison)
+        if differences != previous_differences:
+            sections.append(Section(differences, place="wide"))
+            previous_differences = differences
         sections.append(_scenario_section(comparison, is_alone=len(comparisons) == 1, with_graphs=with_graphs))
-    notes = comparison_notes.full_notes(comparisons)
-    sections.append(Section(Table(_NOTES_TITLE, (), (), notes), place="wide"))
+
+    sections.append(Section(_only_notes(comparison_notes.full_notes(comparisons), _NOTES_TITLE), place="wide"))
     sections.append(Section(_runs_table(comparisons), place="wide"))
     legend = [*words.legend_lines(comparisons), comparison_notes.pointer_to_ab(comparisons)]
-    sections.append(Section(Table("", (), (), legend), place="wide"))
+    sections.append(Section(_only_notes(legend), place="wide"))
     head = _answer_headline(comparisons, problems)
     return ResultPage(_comparison_title(comparisons), head, warnings=warnings, sections=tuple(sections))
+
+
+def _only_notes(notes: Sequence[str], title: str = "") -> Table:
+    return Table(title, heading=(), rows=(), notes=notes)
 
 
 def details_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
@@ -120,26 +127,34 @@ def _scenario_section(comparison: RunComparison, *, is_alone: bool, with_graphs:
 
 
 def _comparison_title(comparisons: Sequence[RunComparison]) -> str:
+    """Return ``before → after`` if all scenarios have the same two labels."""
     labels = {(comparison.old.label, comparison.new.label) for comparison in comparisons}
-    if len(labels) == 1 and all(pair := labels.pop()):
-        return one_line(" → ".join(pair), 200)
+    if len(labels) == 1:
+        old, new = labels.pop()
+        if old and new:
+            return one_line(f"{old} → {new}", 200)
     return "Compared"
 
 
 def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequence[str], reset_key: str) -> list[Remark]:
+    """Warn of runs that failed, that are not comparable, or that were not compared."""
+
+    def warning(advice: Advice, text: str, scenario: str = "") -> Remark:
+        return Remark(advice.label, "warning", text, advice.text, where=scenario if len(comparisons) > 1 else "")
+
+    warnings = []
     on_failure = _advice_on_failed_run(comparisons)
-    doubts = [(on_failure, comparison.title, text) for comparison in comparisons for text in comparison.failures]
-    doubts += [
-        (ON_UNLIKE_RUNS, comparison.title, _not_comparable_text(comparison, reset_key))
-        for comparison in comparisons
-        if comparison.not_comparable
-    ]
-    beyond_rows = [text for text in problems if not (isinstance(text, UncomparedRows) and text.is_one_sided)]
-    doubts += [(replace(ON_UNLIKE_RUNS, text=""), "", text) for text in beyond_rows]  # each has its own remedy
-    return [
-        Remark(advice.label, "warning", text, advice.text, where=where if len(comparisons) > 1 else "")
-        for advice, where, text in doubts
-    ]
+    for comparison in comparisons:
+        warnings += [warning(on_failure, text, comparison.title) for text in comparison.failures]
+    for comparison in comparisons:
+        if comparison.not_comparable:
+            warnings.append(warning(ON_UNLIKE_RUNS, _not_comparable_text(comparison, reset_key), comparison.title))
+    only_label = replace(ON_UNLIKE_RUNS, text="")  # each problem has its own remedy
+    for problem in problems:
+        is_said_by_its_rows = isinstance(problem, UncomparedRows) and problem.is_one_sided
+        if not is_said_by_its_rows:
+            warnings.append(warning(only_label, problem))
+    return warnings
 
 
 def _not_comparable_text(comparison: RunComparison, reset_key: str) -> str:
@@ -151,31 +166,37 @@ def _not_comparable_text(comparison: RunComparison, reset_key: str) -> str:
 
 
 def _advice_on_failed_run(comparisons: Sequence[RunComparison]) -> Advice:
-    runs = (run for comparison in comparisons for side in (comparison.new, comparison.old) for run in side.manifests)
-    failed = next((run.id for run in runs if run.metrics.state == State.FAILED), None)
-    return replace(ON_FAILED_RUN, text=f"`confman-tui runs show {failed}` says why") if failed else ON_FAILED_RUN
+    for comparison in comparisons:
+        for run in (*comparison.new.manifests, *comparison.old.manifests):
+            if run.metrics.state == State.FAILED:
+                return replace(ON_FAILED_RUN, text=f"`confman-tui runs show {run.id}` says why")
+    return ON_FAILED_RUN
 
 
 def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
-    omitted = set() if comparison.is_tested else {"95 % interval"}
-    if words.is_undecided(comparison) and not any(row.ratio for row in comparison.metrics):
-        omitted.add("verdict")
-    titles = ("metric", *comparison.side_names, "change", "95 % interval", "verdict")
-    shown = [title not in omitted for title in titles]
-    rows = [
-        (
-            words.metric_title(row.metric),
-            *words.value_texts(row),
-            *(words.change_text(row), words.interval_text(row), _verdict_cell(row, comparison)),
+    rows = []
+    for row in comparison.metrics:
+        old, new = words.value_texts(row)
+        verdict = _verdict_cell(row, comparison)
+        rows.append(
+            (words.metric_title(row.metric), old, new, words.change_text(row), words.interval_text(row), verdict)
         )
-        for row in comparison.metrics
-    ]
-    heading, *cells = (tuple(compress(row, shown)) for row in (titles, *rows))
-    tones = [TONES.get(row.verdict, "plain") for row in comparison.metrics]
-    table = Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", *titles[1:3]))
+    table = Table(
+        comparison.name,
+        ("metric", *comparison.side_names, "change", "95 % interval", "verdict"),
+        rows,
+        comparison.notes,
+        tones=[TONES.get(row.verdict, "plain") for row in comparison.metrics],
+        optional_columns=("95 % interval", *comparison.side_names),
+    )
+    if not comparison.is_tested:
+        table = table.without_column("95 % interval")
+    if words.is_undecided(comparison) and not any(row.ratio for row in comparison.metrics):
+        table = table.without_column("verdict")
     lead = (words.summary_line(comparison, with_changes=False), *about)
-    return Section(table, table, "wide", lead, tuple(comparison_graphs(comparison)) if with_graphs else ())
+    graphs = tuple(comparison_graphs(comparison)) if with_graphs else ()
+    return Section(table, brief=table, place="wide", lead=lead, graphs=graphs)
 
 
 def _verdict_cell(row: MetricComparison, comparison: RunComparison) -> str:
@@ -186,23 +207,44 @@ def _verdict_cell(row: MetricComparison, comparison: RunComparison) -> str:
 
 
 def _differing_settings_table(comparison: RunComparison) -> Table:
-    found = differing_properties(comparison.old.manifests, comparison.new.manifests)
-    rows = [(name, old, new, _DIFFERENCE_KIND_LABELS[role]) for role, name, old, new in found]
-    tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]
-    notes = [] if rows else ["Nothing in the recorded settings. Which code the nodes ran is not recorded."]
-    heading = ("", "old", "new", "kind") if rows else ()
-    return Table("What differed", heading, rows, notes, 4, tones, ("kind",), long_columns=("new", "old"))
+    rows = []
+    tones: list[Tone] = []
+    for kind, name, old, new in differing_properties(comparison.old.manifests, comparison.new.manifests):
+        rows.append((name, old, new, _DIFFERENCE_KIND_LABELS[kind]))
+        tones.append("warn" if kind is DifferenceKind.LOAD else "plain")
+    return Table(
+        "What differed",
+        heading=("", "old", "new", "kind") if rows else (),
+        rows=rows,
+        notes=[] if rows else ["Nothing in the recorded settings. Which code the nodes ran is not recorded."],
+        texts=4,
+        tones=tones,
+        optional_columns=("kind",),
+        long_columns=("new", "old"),
+    )
 
 
 def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
-    sides = [pair for comparison in comparisons for pair in (("old", comparison.old), ("new", comparison.new))]
-    runs = {run.id: (word, run.metrics) for word, side in sides for run in side.manifests}
-    rows = [
-        (id, word, label_of(metrics.state), ", ".join(map(metrics.label, metrics.reasons)))
-        for id, (word, metrics) in runs.items()
-    ]
-    by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
-    tones = [by_state.get(metrics.state, "plain") for _, metrics in runs.values()]
+    """List each compared run once, with its own verdict."""
+    side_and_metrics_by_id = {}
+    for comparison in comparisons:
+        for side_name, side in (("old", comparison.old), ("new", comparison.new)):
+            for run in side.manifests:
+                side_and_metrics_by_id[run.id] = (side_name, run.metrics)
+
+    tone_by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
+    rows = []
+    tones: list[Tone] = []
+    for run_id, (side_name, metrics) in side_and_metrics_by_id.items():
+        causes = ", ".join(metrics.label(reason) for reason in metrics.reasons)
+        rows.append((run_id, side_name, label_of(metrics.state), causes))
+        tones.append(tone_by_state.get(metrics.state, "plain"))
     return Table(
-        "Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones, ("side",), long_columns=("cause", "verdict")
+        "Runs",
+        ("run", "side", "verdict", "cause"),
+        rows,
+        texts=4,
+        tones=tones,
+        optional_columns=("side",),
+        long_columns=("cause", "verdict"),
     )

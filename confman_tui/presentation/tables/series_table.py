@@ -6,7 +6,7 @@ from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
-from confman_tui.results.model import RunSeries, SeriesKind
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.curve import (
     knee_of,
@@ -18,40 +18,60 @@ _PARTIAL_BLOCK_CHARS = " ▏▎▍▌▋▊▉█"
 
 
 def text_bar(filled_fraction: float, width: int = _BAR_WIDTH) -> str:
+    """Draw a horizontal bar in ``width`` cells, to an eighth of a cell."""
     eighths = round(max(0.0, min(1.0, filled_fraction)) * width * 8)
-    full, rest = divmod(eighths, 8)
-    return ("█" * full + (_PARTIAL_BLOCK_CHARS[rest] if rest else "")).ljust(width)
+    full_cells, remaining_eighths = divmod(eighths, 8)
+    bar = "█" * full_cells
+    if remaining_eighths:
+        bar += _PARTIAL_BLOCK_CHARS[remaining_eighths]
+    return bar.ljust(width)
 
 
 def metrics_by_step_table(series: RunSeries, scenario: str) -> Table:
+    """Tabulate a scenario's steps, with a bar for each one's throughput or, in a key-count sweep, its p50."""
     if series.capacity is not None:
         return capacity_trials_table(series, series.capacity)
-    of_entries = series.kind is SeriesKind.ENTRIES
-    drawn = "p50_us" if of_entries else "rps"
-    pairs = [(point, result) for point in series.points for result in point.results if result.name == scenario]
-    repeated = any(result.repeats for _, result in pairs)
-    head = [str(series.kind), "req/s", *(["± 95 %"] if repeated else []), "p50".ljust(_BAR_WIDTH) if of_entries else ""]
-    rows = []
-    most = max((median_of(result, drawn) or 0.0 for _, result in pairs), default=0.0)
+    steps = []
+    for point in series.points:
+        steps += [(point, result) for result in point.results if result.name == scenario]
+    has_repeats = any(result.repeats for _, result in steps)
     knee = knee_of(series)
-    for point, result in pairs:
-        share = (median_of(result, drawn) or 0.0) / most if most else 0.0
-        counts = {SeriesKind.ENTRIES: result.entries_before, SeriesKind.USERS: point.value}  # the heading has the unit
-        value = f"{counts[series.kind]:,}" if series.kind in counts else step_value_text(series.kind, point.value)
-        mark = " ◀ knee" if point is knee else " (stopped)" if result.outcome.stopped_early else ""
+
+    is_key_sweep = series.kind is SeriesKind.ENTRIES
+    bar_metric = "p50_us" if is_key_sweep else "rps"
+    bar_title = "p50".ljust(_BAR_WIDTH) if is_key_sweep else ""
+    bar_values = [median_of(result, bar_metric) or 0.0 for _, result in steps]
+    longest_bar = max(bar_values, default=0.0)
+
+    heading = [str(series.kind), "req/s"]
+    if has_repeats:
+        heading.append("± 95 %")
+    heading += [bar_title, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed"]
+    rows = []
+    for (point, result), bar_value in zip(steps, bar_values, strict=True):
+        row = [_step_cell(series.kind, point, result, is_knee=point is knee), rate(median_of(result, "rps"))]
+        if has_repeats:
+            row.append(confidence_margin_text(result, "rps"))
+        row.append(text_bar(bar_value / longest_bar if longest_bar else 0.0))
+        row += [milliseconds(median_of(result, measure)) for measure in ("p50_us", "p95_us", "p99_us", "max_us")]
         failures = sum(run.failures for run in repetitions_of(result))
-        rows.append(
-            (
-                value + mark,
-                rate(median_of(result, "rps")),
-                *([confidence_margin_text(result, "rps")] if repeated else []),
-                text_bar(share),
-                *(milliseconds(median_of(result, measure)) for measure in ("p50_us", "p95_us", "p99_us", "max_us")),
-                f"{failures:,}",
-            )
-        )
-    heading = (*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")
-    return Table(f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "± 95 %"))
+        row.append(f"{failures:,}")
+        rows.append(row)
+    optional = (bar_title, "max ms", "p95 ms", "± 95 %")
+    return Table(f"Steps of {scenario}", tuple(heading), rows, optional_columns=optional)
+
+
+def _step_cell(kind: SeriesKind, point: SeriesPoint, result: ScenarioResult, *, is_knee: bool) -> str:
+    """Return the step's value, without a unit that the heading has."""
+    if kind is SeriesKind.ENTRIES:
+        value = f"{result.entries_before:,}"
+    elif kind is SeriesKind.USERS:
+        value = f"{point.value:,}"
+    else:
+        value = step_value_text(kind, point.value)
+    if is_knee:
+        return f"{value} ◀ knee"
+    return f"{value} (stopped)" if result.outcome.stopped_early else value
 
 
 def trial_outcome_text(trial: Trial) -> str:
@@ -61,7 +81,9 @@ def trial_outcome_text(trial: Trial) -> str:
         return "▲ inconclusive"
     if trial.failed_on_busy_machine:
         return f"▲ {trial.reason}"
-    return f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
+    if trial.outcome is TrialOutcome.VOID:
+        return f"- {trial.reason}"
+    return f"✖ {trial.reason}"
 
 
 def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:

@@ -1,9 +1,18 @@
-"""Words the answer to "did my change help?": in one line, for a whole comparison or for one of its rows."""
+"""Words the answer to "did my change help?": in one line, for a whole comparison or for one of its rows.
+
+A comparison has a *row*, a `RunComparison`, for each scenario. With enough runs, a significance test gives each metric
+its verdict, and changes are worded in per cent. With few runs, a change gets a verdict only if it is outside the *noise
+band*, and is worded as a factor. A change without a verdict may still *look much worse*; the answer then names it too.
+
+Examples: ``worse: throughput -12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change: writes 1.1× slower``.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from math import floor, inf
+from typing import NamedTuple
 
 from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import text as words
@@ -30,14 +39,14 @@ _PARTS_OF_MIX = ("reads_p50_us", "writes_p50_us")
 def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
     """Return a line such as ``better: reads are 3.2× as fast``. Lost writes and failures come before the verdict, and
     what casts doubt on it comes last."""
-    has_losses = bool(_lost_writes_text(comparisons))
-    doubts = {
-        "some runs failed": not has_losses and any(comparison.failures for comparison in comparisons),
-        "the runs are not comparable": any(comparison.not_comparable for comparison in comparisons),
-        "some runs were not compared": bool(problems),
-    }
-    doubt_texts = [text for text, applies in doubts.items() if applies]
-    return "; ".join([_answer(comparisons), *doubt_texts])
+    parts = [_answer(comparisons)]
+    if not _lost_writes_text(comparisons) and any(comparison.failures for comparison in comparisons):
+        parts.append("some runs failed")
+    if any(comparison.not_comparable for comparison in comparisons):
+        parts.append("the runs are not comparable")
+    if problems:
+        parts.append("some runs were not compared")
+    return "; ".join(parts)
 
 
 def row_answer(comparison: RunComparison) -> str:
@@ -48,14 +57,19 @@ def row_answer(comparison: RunComparison) -> str:
 
 
 def _answer(comparisons: Sequence[RunComparison]) -> str:
-    harms = list(filter(None, (_lost_writes_text(comparisons), words.more_failures_text(comparisons))))
+    harms = _joined("; ", _lost_writes_text(comparisons), words.more_failures_text(comparisons))
     if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
         verdict = _verdict_text(comparisons)
     elif harms:
-        verdict = ": ".join(filter(None, (_NO_VERDICT, _much_worse_text(comparisons))))
+        verdict = _joined(": ", _NO_VERDICT, _much_worse_text(comparisons))
     else:
         verdict = _no_clear_change_text(comparisons)
-    return "; ".join([*harms, f"overall: {verdict}"]) if harms else verdict
+    return f"{harms}; overall: {verdict}" if harms else verdict
+
+
+def _joined(separator: str, *texts: str) -> str:
+    """Join the texts that are not empty."""
+    return separator.join(text for text in texts if text)
 
 
 def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
@@ -65,19 +79,19 @@ def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
 
 
 def _verdict_text(comparisons: Sequence[RunComparison]) -> str:
+    """Word a verdict of better, worse or both, with the changes that it rests on."""
     verdict = words.overall_verdict(comparisons)
     if _has_tested_verdict(comparisons):
         texts = words.main_change_texts(comparisons)
-        has_room = len(comparisons) == 1 or verdict == words.MIXED_ANSWER
-        text = ", ".join(texts if has_room else texts[:1])
+        names_several = len(comparisons) == 1 or verdict == words.MIXED_ANSWER
+        changes = ", ".join(texts if names_several else texts[:1])
     else:
-        text = _large_changes_text(_changes_outside_band(comparisons), of_several_rows=len(comparisons) > 1)
+        changes = _large_changes_text(_changes_outside_band(comparisons), of_several_rows=len(comparisons) > 1)
+
     much_worse = _much_worse_text(comparisons)
-    joiner = ", and "
     if much_worse and verdict == ComparisonVerdict.BETTER:
-        verdict = "partly better"
-        joiner = ", but "
-    details = joiner.join(filter(None, (text, much_worse)))
+        return f"partly better: {_joined(', but ', changes, much_worse)}"
+    details = _joined(", and ", changes, much_worse)
     return f"{verdict}: {details}" if details else verdict
 
 
@@ -87,19 +101,21 @@ def _no_clear_change_text(comparisons: Sequence[RunComparison]) -> str:
     largest = max(changes, key=lambda change: change.factor, default=None)
     if largest is None:
         return NO_CLEAR_CHANGE if any(comparison.metrics for comparison in comparisons) else "not compared"
-    differences = [_much_worse_text(comparisons)]
+    largest_text = ""
     if not largest.looks_much_worse:
-        differences.insert(0, _difference_text(largest, of_several_rows=len(comparisons) > 1))
-    return f"{NO_CLEAR_CHANGE}: {', '.join(filter(None, differences))}"
+        largest_text = _difference_text(largest, of_several_rows=len(comparisons) > 1)
+    return f"{NO_CLEAR_CHANGE}: {_joined(', ', largest_text, _much_worse_text(comparisons))}"
 
 
 def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
     """Name the row without a verdict that looks worst, unless a change of about its size is worse anyway."""
-    worse = [change for change in _changes_outside_band(comparisons) if change.verdict is ComparisonVerdict.WORSE]
-    changes = much_worse_changes(comparisons)
-    if not changes or (worse and worse[0].factor * _NOTABLY_WORSE_FACTOR >= changes[0].factor):
+    looking_worse = much_worse_changes(comparisons)
+    if not looking_worse:
         return ""
-    return _difference_text(changes[0], of_several_rows=True)
+    worse = [change for change in _changes_outside_band(comparisons) if change.verdict is ComparisonVerdict.WORSE]
+    if worse and worse[0].factor * _NOTABLY_WORSE_FACTOR >= looking_worse[0].factor:
+        return ""
+    return _difference_text(looking_worse[0], of_several_rows=True)
 
 
 def _difference_text(change: RowChange, *, of_several_rows: bool) -> str:
@@ -107,27 +123,31 @@ def _difference_text(change: RowChange, *, of_several_rows: bool) -> str:
     title = change.comparison.title
     if change.row.left_out is SidesFlaw.SLOWER_NODE:
         return f"{title} has a much slower node"
-    if change.factor == inf and _is_of_speed(change):
-        return f"{title} {'had' if change.speedup else 'has'} no success"
     if not _is_of_speed(change):
-        return f"{_subject_of(change)} {change_text(change)}" + (f" in {title}" if of_several_rows else "")
+        where = f" in {title}" if of_several_rows else ""
+        return f"{_subject_of(change)} {change_text(change)}{where}"
+    if change.factor == inf:
+        return f"{title} had no success" if change.speedup else f"{title} has no success"
     if change.factor >= LARGE_FACTOR:
         return f"{title} looks {change_text(change)}"
-    return f"{title if of_several_rows else _subject_of(change)} {change_text(change)}"
+    subject = title if of_several_rows else _subject_of(change)
+    return f"{subject} {change_text(change)}"
 
 
 def _has_tested_verdict(comparisons: Sequence[RunComparison]) -> bool:
-    """A test's changes are given in per cent."""
-    return any(row.better_side and row.band is None for comparison in comparisons for row in comparison.metrics)
+    """Return whether any metric is better or worse by a significance test, and not by its noise band."""
+    rows = chain.from_iterable(comparison.metrics for comparison in comparisons)
+    return any(row.better_side and row.band is None for row in rows)
 
 
 def _changes_outside_band(comparisons: Sequence[RunComparison]) -> list[RowChange]:
-    """Return worse before better, main metrics before others, and then the largest first. Failures have own words."""
-    changes = [change for comparison in comparisons for change in changes_in(comparison)]
-    return sorted(
-        (change for change in changes if change.row.better_side and not change.is_of_failures),
-        key=lambda change: (change.verdict is ComparisonVerdict.BETTER, not change.is_main, -change.factor),
-    )
+    """Return the changes that have a verdict: worse before better, main metrics before others, and then the largest
+    first. Changes in failed requests are left out, since the answer has other words for them."""
+    changes = []
+    for comparison in comparisons:
+        changes += [change for change in changes_in(comparison) if change.row.better_side and not change.is_of_failures]
+    changes.sort(key=lambda change: (change.verdict is ComparisonVerdict.BETTER, not change.is_main, -change.factor))
+    return changes
 
 
 def _large_changes_text(changes: Sequence[RowChange], *, of_several_rows: bool) -> str:
@@ -137,14 +157,18 @@ def _large_changes_text(changes: Sequence[RowChange], *, of_several_rows: bool) 
     first, *others = changes
     subject = _subject_of(first)
     verb = "are" if _is_of_speed(first) else "is"
-    for change in others:
-        if change.verdict is not first.verdict:
-            other = change.comparison.title if _subject_of(change) == subject else _subject_of(change)
-            return f"{subject} {verb} {change_text(first)}, {other} {change_text(change)}"
+
+    opposite = next((change for change in others if change.verdict is not first.verdict), None)
+    if opposite is not None:
+        other_subject = _subject_of(opposite)
+        if other_subject == subject:
+            other_subject = opposite.comparison.title
+        return f"{subject} {verb} {change_text(first)}, {other_subject} {change_text(opposite)}"
+
     up_to = "up to " if of_several_rows else ""
     text = f"{subject} {verb} {up_to}{change_text(first)}"
-    for change in filter(_is_of_speed, others):
-        if _subject_of(change) not in (subject, "requests"):
+    for change in others:
+        if _is_of_speed(change) and _subject_of(change) not in (subject, "requests"):
             return f"{text}, {_subject_of(change)} {up_to}{change_text(change)}"
     return text
 
@@ -162,7 +186,8 @@ def _subject_of(change: RowChange) -> str:
         return metric.name.removesuffix("_p50_us")
     runs = (*change.comparison.old.conditions, *change.comparison.new.conditions)
     has_reads = any(run.reads_ok for run in runs)
-    if has_reads == any(run.writes_ok for run in runs):
+    has_writes = any(run.writes_ok for run in runs)
+    if has_reads == has_writes:
         return "requests"
     return "reads" if has_reads else "writes"
 
@@ -182,31 +207,42 @@ def change_text(change: RowChange) -> str:
 
 
 def exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
-    """Add a digit where the factor would be rounded to 1, or up to the edge of its band."""
-    is_at_edge = ratio is not None and not ratio.is_large and factor_text(factor) == factor_text(ratio.needed)
-    return f"{floor(factor * 100) / 100:.2f}×" if factor < 1.05 or is_at_edge else factor_text(factor)
+    """Format a factor, with one more digit where it would be rounded to 1, or up to the edge of its band."""
+    would_look_like_edge = ratio is not None and not ratio.is_large and factor_text(factor) == factor_text(ratio.needed)
+    if factor < 1.05 or would_look_like_edge:
+        rounded_down = floor(factor * 100) / 100
+        return f"{rounded_down:.2f}×"
+    return factor_text(factor)
 
 
 def factor_text(factor: float) -> str:
     return f"{factor:,.0f}×" if factor >= 20 else f"{round(factor, 1):g}×"
 
 
+class _TimingChange(NamedTuple):
+    """The change of one of the nodes' own timings, such as fsync, in one scenario."""
+
+    factor: float
+    name: str
+    comparison: RunComparison
+
+
 def changed_timings_text(comparisons: Sequence[RunComparison]) -> str:
     """Name each of the nodes' timings that doubled with *worse*, or halved with *better*, where it did so most."""
-    largest = {
-        name: comparison for _, name, comparison in sorted(_timing_changes(comparisons), key=lambda item: item[0])
-    }
+    scenario_by_timing = {}
+    for change in sorted(_timing_changes(comparisons), key=lambda change: change.factor):
+        scenario_by_timing[change.name] = change.comparison  # a larger change replaces a smaller one
     texts = []
-    for name, comparison in reversed(largest.items()):
+    for name, comparison in reversed(scenario_by_timing.items()):
         values = f"{timing_text(comparison.old.node_timings[name])}→{timing_text(comparison.new.node_timings[name])}"
         where = f" in {comparison.title}" if len(comparisons) > 1 else ""
         texts.append(f"{TIMING_LABELS[name]} {values} ms{where}")
     return f"the nodes measured {', '.join(texts)}" if texts else ""
 
 
-def _timing_changes(comparisons: Sequence[RunComparison]) -> Iterator[tuple[float, str, RunComparison]]:
-    """Yield (factor, timing, scenario) from the scenarios with a verdict. If those only read, the scenario with the
-    most writes stands in."""
+def _timing_changes(comparisons: Sequence[RunComparison]) -> Iterator[_TimingChange]:
+    """Yield the notable changes from the scenarios with a verdict. If those only read, and so have no timings, the
+    scenario with the most writes stands in."""
     writing = [comparison for comparison in comparisons if comparison.old.node_timings and comparison.new.node_timings]
     writing.sort(key=lambda comparison: sum(run.writes_ok for run in comparison.new.conditions))
     for verdict in _WORSE_AND_BETTER:
@@ -216,7 +252,9 @@ def _timing_changes(comparisons: Sequence[RunComparison]) -> Iterator[tuple[floa
         for comparison in changed or writing[-1:]:
             old = comparison.old.node_timings
             new = comparison.new.node_timings
-            for name in filter(new.__contains__, old):
+            for name in old:
+                if name not in new:
+                    continue
                 factor = new[name] / old[name] if verdict is ComparisonVerdict.WORSE else old[name] / new[name]
                 if factor >= _NOTABLE_TIMING_FACTOR:
-                    yield factor, name, comparison
+                    yield _TimingChange(factor, name, comparison)

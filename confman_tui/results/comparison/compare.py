@@ -1,4 +1,10 @@
-"""Compares two sets of saved runs."""
+"""Compares two sets of saved runs, the old ones (``before``) and the new ones (``after``).
+
+1. `pooling` reads each side's runs into samples.
+2. `_obstacles` refuses sides whose load differs, unless the user asks to compare them ``anyway``.
+3. `samples` groups the runs into independent samples, and gives each metric a verdict.
+4. Verdicts that something other than the change can explain are withheld, and notes say what casts doubt on the rest.
+"""
 
 from __future__ import annotations
 
@@ -86,20 +92,22 @@ def _compare_pooled(
     reasons = list(chain.from_iterable(obstacles.values()))
     if reasons and not anyway:
         raise NotComparableError(name, reasons, "; ".join(obstacles))
+
     notes = [replace(note, side="old") for note in before.notes] + [replace(note, side="new") for note in after.notes]
-    as_saved = [*before.samples, *after.samples]
-    before.use_oldest_rule(as_saved)
-    after.use_oldest_rule(as_saved)
-    if note_on_rule := earlier_rule.note_on_rule(as_saved, [*before.samples, *after.samples]):
+    note_on_rule = _use_one_rule_for_throughput(before, after)
+    if note_on_rule:
         notes.append(ComparisonNote(note_on_rule, note_on_rule))
+
     old_samples, new_samples = independent_samples(before.samples, after.samples)
     old = summarize_side(before, len(old_samples))
     new = summarize_side(after, len(new_samples))
-    if on_new_nodes := side_on_new_nodes(old.manifests, new.manifests, saved):
+    on_new_nodes = side_on_new_nodes(old.manifests, new.manifests, saved)
+    if on_new_nodes:
         text = new_nodes_text(old.manifests, new.manifests, saved)
         brief = "the nodes may have been cold"
         notes.append(ComparisonNote(text, brief, NoteRank.HANDICAP, on_new_nodes, Handicap.NEW_NODES))
     notes += notes_on_sides(old, new)
+
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
     if not before.is_drill and before.faults and after.faults and before.faults != after.faults:
         metrics = [metric for metric in metrics if metric not in ELECTION_METRICS]
@@ -114,6 +122,7 @@ def _compare_pooled(
         are_comparable=not (anyway and _obstacles(before, after)),
     )
     rows = _without_explained_verdicts(rows, before, after)
+
     omitted = omitted_percentiles_text(old, metrics)
     texts = [*(note.text for note in notes), omitted, too_few_samples_text(rows, old, new)]
     differences = cluster_differences(before.manifests, after.manifests)
@@ -131,6 +140,14 @@ def _compare_pooled(
     )
 
 
+def _use_one_rule_for_throughput(before: PooledSamples, after: PooledSamples) -> str:
+    """Recompute both sides' throughput as the oldest release among them did; return a note if that changed any."""
+    as_saved = [*before.samples, *after.samples]
+    before.use_oldest_rule(as_saved)
+    after.use_oldest_rule(as_saved)
+    return earlier_rule.note_on_rule(as_saved, [*before.samples, *after.samples])
+
+
 def _without_explained_verdicts(
     rows: Sequence[MetricComparison], before: PooledSamples, after: PooledSamples
 ) -> tuple[MetricComparison, ...]:
@@ -141,17 +158,16 @@ def _without_explained_verdicts(
 def _obstacles(before: PooledSamples, after: PooledSamples, *, anyway: bool = False) -> dict[str, list[str]]:
     """Return the reasons why the sides are not comparable, grouped by their remedy. ``anyway`` asks for verdicts, to
     which key counts are an obstacle even in suites."""
-    old_side, new_side = (summarize_side(side, len(side.samples)) for side in (before, after))
+    old = summarize_side(before, len(before.samples))
+    new = summarize_side(after, len(after.samples))
     may_differ_in_keys = began_with_same_keys([*before.manifests, *after.manifests]) and not anyway
+    key_counts = [] if may_differ_in_keys else key_count_differences(old, new)
+    faults_by_key = _key_fault_differences(before, after)
     reasons_by_remedy = {
         REPEAT_WITH_SAME_SETTINGS: setting_differences(before.manifests, after.manifests),
-        "start both from the seeded data, with --fresh or the dashboard's reset": (
-            [] if may_differ_in_keys else key_count_differences(old_side, new_side)
-        ),
+        "start both from the seeded data, with --fresh or the dashboard's reset": key_counts,
         "run both drills with the same --fault": _drill_fault_differences(before, after),
-        "repeat the run without a fault, or schedule the same in both with --faults": _key_fault_differences(
-            before, after
-        ),
+        "repeat the run without a fault, or schedule the same in both with --faults": faults_by_key,
         "repeat the run, and set its users or rate before it starts": _changed_load_reasons(before, after),
     }
     return {remedy: reasons for remedy, reasons in reasons_by_remedy.items() if reasons}
@@ -173,8 +189,9 @@ def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
     if not old or not new:
         raise UsageError("a comparison needs a run on each side")
     earlier = {(run.id, run.manifest.copy_identity) for run in old}  # directories of different runs may have one name
-    if twice := [run.id for run in new if (run.id, run.manifest.copy_identity) in earlier]:
-        raise UsageError(f"{min(twice)} is on both sides; a run can't be compared with itself")
+    on_both_sides = [run.id for run in new if (run.id, run.manifest.copy_identity) in earlier]
+    if on_both_sides:
+        raise UsageError(f"{min(on_both_sides)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
         if run.manifest.kind is RunKind.EXPERIMENT:
             raise UsageError(f"{run.id} is an experiment, which compares its own sides: `{PROGRAM} runs show` shows it")
@@ -205,7 +222,8 @@ def _drill_fault_differences(before: PooledSamples, after: PooledSamples) -> lis
 def _key_fault_differences(before: PooledSamples, after: PooledSamples) -> list[str]:
     if len(before.faults_by_key | after.faults_by_key) <= 1:
         return []
-    old, new = (" and ".join(sorted(side.faults_by_key)) for side in (before, after))
+    old = " and ".join(sorted(before.faults_by_key))
+    new = " and ".join(sorted(after.faults_by_key))
     return [f"faults injected by hand: {old} against {new}"]
 
 

@@ -40,11 +40,12 @@ def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Coll
     side = side_on_new_nodes(old, new, saved)
     if side is None:
         return ""
-    own, others = (old, new) if side == "old" else (new, old)
+    cold_runs = old if side == "old" else new
+    warm_runs = new if side == "old" else old
     if _warms_under_load(old, new):
-        served_s, _ = _served_by_sides_s(own, others, saved)
+        served_s, _ = _served_by_sides_s(cold_runs, warm_runs, saved)
         return f"the {side} side's nodes may have been cold: saved runs show {served_s:.0f} s of load before it"
-    age_s = min(_known_ages_s(own))
+    age_s = min(_known_ages_s(cold_runs))
     return f"the {side} side began on new nodes, {age_s:.0f} s after their start, so they may have been cold"
 
 
@@ -53,6 +54,7 @@ def _warms_under_load(old: Sequence[Manifest], new: Sequence[Manifest]) -> bool:
 
 
 def _has_served_less(own_s: float | None, other_s: float | None) -> bool:
+    """Return whether a side's nodes were still cold, and had served under half as long as the other side's."""
     if own_s is None or own_s >= NEW_FOR_S:
         return False
     return other_s is None or own_s < other_s / 2
@@ -74,23 +76,28 @@ def _served_s(side: Sequence[Manifest], loads: Sequence[Manifest]) -> float | No
     """Return the seconds of load that the nodes had served when the side's middle run began to measure."""
     groups = {run.group for run in side if run.group}
     repeats = [run for run in loads if run.group in groups]
-    served_s = [
-        run.warmup_s + sum(_load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
-        for run in without_copies([*side, *repeats])
-    ]
+    served_s = []
+    for run in without_copies([*side, *repeats]):
+        earlier_load_s = sum(_load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
+        served_s.append(run.warmup_s + earlier_load_s)
     return median_low(served_s) if served_s else None
 
 
 def _ran_earlier_on_same_nodes(other: Manifest, run: Manifest) -> bool:
+    """Return whether ``other`` has put load on the node processes of ``run``. Those are known by the time at which they
+    started or, if a run did not record that, only by their endpoints."""
     if other.started >= run.started:
         return False
-    own_start = run.cluster.nodes_started
-    other_start = other.cluster.nodes_started
+    nodes_started = run.cluster.nodes_started
+    other_nodes_started = other.cluster.nodes_started
     shares_endpoint = not set(other.cluster.nodes).isdisjoint(run.cluster.nodes)
-    if own_start is None or other_start is None:
-        return shares_endpoint and other.started > (own_start or 0.0) and not other.cluster.demo
-    is_close = abs(other_start - own_start) <= _START_TOLERANCE_S and other.started > own_start
-    return other_start == own_start or (is_close and shares_endpoint)
+    ran_after_their_start = other.started > (nodes_started or 0.0)
+    if nodes_started is None or other_nodes_started is None:
+        return shares_endpoint and ran_after_their_start and not other.cluster.demo
+    if other_nodes_started == nodes_started:
+        return True
+    started_at_about_same_time = abs(other_nodes_started - nodes_started) <= _START_TOLERANCE_S
+    return shares_endpoint and ran_after_their_start and started_at_about_same_time
 
 
 def _load_s(run: Manifest) -> float:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.text.numbers import counted, name_list, seconds
@@ -33,38 +34,54 @@ _ROLE_TEXTS = {"leader": "the leader", "follower": "a follower"}
 
 
 def notes_on_run(run_id: str, result: ScenarioResult) -> Iterator[ComparisonNote]:
-    def note(text: str, brief: str, rank: NoteRank = NoteRank.FLAWED_RUN) -> ComparisonNote:
-        return ComparisonNote(f"{run_id}: {text}", brief, rank)
+    """Yield what casts doubt on one run. A note's full text begins with the run's ID, and its brief form does not."""
+    notes = [*_notes_on_machine(result), *_notes_on_measurement(result)]
+    had_injected_fault = result.faults or result.fault_schedule or any(election.fault for election in result.elections)
+    if not had_injected_fault:
+        notes += _notes_on_incidents(result)
+    for note in notes:
+        yield replace(note, text=f"{run_id}: {note.text}")
 
+
+def _notes_on_machine(result: ScenarioResult) -> Iterator[ComparisonNote]:
+    bound = result.generator_bound
+    machine = result.machine
+    if bound is not None:
+        brief = _BUSY_MACHINE if bound.bottleneck is Bottleneck.OTHER_PROGRAMS else bound.bottleneck.label
+        yield ComparisonNote(generator_bound_text(bound), brief, NoteRank.FLAWED_RUN)
+    elif machine is not None and machine.filled_by is Bottleneck.OTHER_PROGRAMS:
+        yield ComparisonNote(f"{machine.filled_by.label}: {machine.users_text}", _BUSY_MACHINE, NoteRank.HANDICAP)
+
+
+def _notes_on_measurement(result: ScenarioResult) -> Iterator[ComparisonNote]:
     outcome = result.outcome
-    if (bound := result.generator_bound) is not None:
-        is_busy = bound.bottleneck is Bottleneck.OTHER_PROGRAMS
-        yield note(generator_bound_text(bound), _BUSY_MACHINE if is_busy else bound.bottleneck.label)
-    elif (machine := result.machine) is not None and machine.filled_by is Bottleneck.OTHER_PROGRAMS:
-        yield note(f"{machine.filled_by.label}: {machine.users_text}", _BUSY_MACHINE, NoteRank.HANDICAP)
     for cause in sorted(NOT_THE_CLUSTERS_CAUSES):
-        if count := outcome.failures_by_cause.get(cause):
-            failed = f"requests failed ({CAUSE_TEXT[cause]})"
-            yield note(
-                f"{count:,} of {outcome.requests:,} {failed}, so the run did not measure the cluster alone", failed
-            )
+        count = outcome.failures_by_cause.get(cause)
+        if count:
+            brief = f"requests failed ({CAUSE_TEXT[cause]})"
+            text = f"{count:,} of {outcome.requests:,} {brief}, so the run did not measure the cluster alone"
+            yield ComparisonNote(text, brief, NoteRank.FLAWED_RUN)
     if outcome.invalid:
-        yield note(f"the results are invalid: {outcome.invalid}", "the results are invalid")
+        brief = "the results are invalid"
+        yield ComparisonNote(f"{brief}: {outcome.invalid}", brief, NoteRank.FLAWED_RUN)
     if result.trend is not None:
-        yield note(not_steady_text(result.trend), f"throughput was {Reason.NOT_STEADY}", NoteRank.MINOR)
-    if result.faults or result.fault_schedule or any(election.fault for election in result.elections):
-        return
-    if incidents := incidents_in(result):
+        yield ComparisonNote(not_steady_text(result.trend), f"throughput was {Reason.NOT_STEADY}", NoteRank.MINOR)
+
+
+def _notes_on_incidents(result: ScenarioResult) -> Iterator[ComparisonNote]:
+    """Yield a note on the most serious thing that happened to the cluster by itself, if anything did."""
+    incidents = incidents_in(result)
+    if incidents:
         text = f"the run had {name_list(incidents)}"
-        yield note(text, text)
+        yield ComparisonNote(text, text, NoteRank.FLAWED_RUN)
     elif had_silent_node(result):
         text = "a node did not respond for much of the run"
-        yield note(text, text)
+        yield ComparisonNote(text, text, NoteRank.FLAWED_RUN)
     elif result.outages:
         longest = max(result.outages, key=lambda outage: outage.seconds)
         length = f"at least {seconds(longest.seconds)}" if longest.is_lower_bound else seconds(longest.seconds)
         text = f"write downtime of {length} without an election"
-        yield note(text, "write downtime without an election", NoteRank.MINOR)
+        yield ComparisonNote(text, "write downtime without an election", NoteRank.MINOR)
 
 
 def notes_on_sides(old: Side, new: Side) -> Iterator[ComparisonNote]:
@@ -80,7 +97,8 @@ def notes_on_sides(old: Side, new: Side) -> Iterator[ComparisonNote]:
         yield ComparisonNote(busier.format("old"), _BUSY_MACHINE, NoteRank.HANDICAP, "old", Handicap.BUSY_MACHINE)
     elif was_busier(new.conditions, old.conditions):
         yield ComparisonNote(busier.format("new"), _BUSY_MACHINE, NoteRank.HANDICAP, "new", Handicap.BUSY_MACHINE)
-    if pacer := old.pacer or new.pacer:
+    pacer = old.pacer or new.pacer
+    if pacer:
         text = f"{pacer} caps req/s, so go by p50"
         yield ComparisonNote(text, text, NoteRank.PACE)
     if differ_in_key_count(old, new):
@@ -94,11 +112,15 @@ def _read_roles_text(side: Side) -> str:
 
 
 def omitted_percentiles_text(side: Side, metrics: Sequence[ComparedMetric]) -> str:
-    if side.manifests[0].kind is RunKind.DRILL or side.manifests[0].objective:
+    """Name the percentiles that are compared neither for all requests, nor for reads or writes."""
+    has_no_latencies = side.manifests[0].kind is RunKind.DRILL or side.manifests[0].objective
+    if has_no_latencies:
         return ""
-    shown = {metric.name for metric in metrics}
-    kinds = zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True)
-    missing = [same[0].label for same in kinds if shown.isdisjoint(metric.name for metric in same)]
+    compared = {metric.name for metric in metrics}
+    missing = []
+    for overall, of_reads, of_writes in zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True):
+        if compared.isdisjoint((overall.name, of_reads.name, of_writes.name)):
+            missing.append(overall.label)
     return f"left out: {', '.join(missing)}: with so few requests it equals the maximum" if missing else ""
 
 

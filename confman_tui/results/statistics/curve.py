@@ -56,17 +56,18 @@ def knee_of_decline(sizes: Sequence[float], rates: Sequence[float]) -> int | Non
     span = math.log(sizes[-1] / sizes[0])
     xs = [math.log(size / sizes[0]) / span for size in sizes]
     top = max(rates)
-    above = [rate / top + x - 1 for x, rate in zip(xs, rates, strict=True)]
-    found = _knee_index(above)
-    # the curve does not end lower than it began
-    return None if found == len(sizes) - 1 else found
+    # here the diagonal falls from (0, 1) to (1, 0)
+    above_diagonal = [rate / top + x - 1 for x, rate in zip(xs, rates, strict=True)]
+    knee = _knee_index(above_diagonal)
+    # a knee at the last size means that throughput has not fallen
+    return None if knee == len(sizes) - 1 else knee
 
 
 def _knee_index(distances: Sequence[float]) -> int | None:
-    """Return the index of the largest distance above the diagonal; None if it is too small to be a knee."""
-    best = max(range(len(distances)), key=lambda index: (distances[index], -index))
-    enough = max(1 / len(distances), MIN_KNEE_DISTANCE)
-    return best if distances[best] >= enough * (1 - 1e-9) else None
+    """Return the first index with the largest distance above the diagonal; None if that is too small to be a knee."""
+    farthest = max(range(len(distances)), key=lambda index: (distances[index], -index))
+    min_distance = max(1 / len(distances), MIN_KNEE_DISTANCE)
+    return farthest if distances[farthest] >= min_distance * (1 - 1e-9) else None
 
 
 class LinearFit(msgspec.Struct, frozen=True):
@@ -80,18 +81,21 @@ class LinearFit(msgspec.Struct, frozen=True):
 def fit_line(xs: Sequence[float], ys: Sequence[float]) -> LinearFit | None:
     """Fit a least-squares line (slope interval: Draper & Smith, 1.4); None with fewer than two different xs."""
     try:
-        slope, start = linear_regression(xs, ys)
+        slope, intercept = linear_regression(xs, ys)
     except StatisticsError:
         return None
-    mean = sum(ys) / len(ys)
-    whole = sum((y - mean) ** 2 for y in ys)
-    left = sum((y - start - slope * x) ** 2 for x, y in zip(xs, ys, strict=True))
-    within = None
-    if len(xs) > 2:
-        middle = sum(xs) / len(xs)
-        spread = sum((x - middle) ** 2 for x in xs)
-        within = t_quantile(len(xs) - 2) * math.sqrt(left / (len(xs) - 2) / spread)
-    return LinearFit(slope, start, 1.0 if whole == 0 else max(0.0, 1 - left / whole), within)
+    mean_y = sum(ys) / len(ys)
+    total_squares = sum((y - mean_y) ** 2 for y in ys)
+    residual_squares = sum((y - intercept - slope * x) ** 2 for x, y in zip(xs, ys, strict=True))
+    r_squared = 1.0 if total_squares == 0 else max(0.0, 1 - residual_squares / total_squares)
+
+    slope_margin = None
+    degrees_of_freedom = len(xs) - 2
+    if degrees_of_freedom > 0:
+        mean_x = sum(xs) / len(xs)
+        x_squares = sum((x - mean_x) ** 2 for x in xs)
+        slope_margin = t_quantile(degrees_of_freedom) * math.sqrt(residual_squares / degrees_of_freedom / x_squares)
+    return LinearFit(slope, intercept, r_squared, slope_margin)
 
 
 def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
@@ -120,9 +124,9 @@ def knee_of(series: RunSeries) -> SeriesPoint | None:
         return None
     values = [float(point.value) for point in points]
     rates = [median_rps(point) for point in points]
-    rule = knee_of_growth if series.kind is SeriesKind.USERS else knee_of_decline
-    found = rule(values, rates)
-    return None if found is None else points[found]
+    find_knee = knee_of_growth if series.kind is SeriesKind.USERS else knee_of_decline
+    index = find_knee(values, rates)
+    return None if index is None else points[index]
 
 
 def shape_of(points: Sequence[SeriesPoint]) -> CurveShape:
@@ -161,10 +165,14 @@ def median_rps(point: SeriesPoint) -> float:
 
 def slope_of(series: RunSeries, scenario: str, metric: str = "p50_us") -> LinearFit | None:
     """Fit a line to the latency in ms over the key count in thousands; None with fewer than two key counts."""
-    pairs = [
-        (result.entries_before / 1000, value / 1000)
-        for point in usable_points(series)
-        for result in point.results
-        if result.name == scenario and (value := median_of(result, metric)) is not None
-    ]
-    return fit_line([x for x, _ in pairs], [y for _, y in pairs])
+    thousands_of_keys = []
+    latencies_ms = []
+    for point in usable_points(series):
+        for result in point.results:
+            if result.name != scenario:
+                continue
+            latency_us = median_of(result, metric)
+            if latency_us is not None:
+                thousands_of_keys.append(result.entries_before / 1000)
+                latencies_ms.append(latency_us / 1000)
+    return fit_line(thousands_of_keys, latencies_ms)

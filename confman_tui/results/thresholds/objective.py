@@ -1,4 +1,9 @@
-"""Defines when a rate counts as sustained in a capacity search, and classifies trials by that."""
+"""Defines when a rate counts as sustained in a capacity search, and classifies trials by that.
+
+A capacity search runs short *trials* at different rates. Its *objective* is the thresholds that a trial must pass. A
+trial that fails them counts against the cluster (`TrialOutcome.OVERLOADED`) only if the load generator can't be the
+cause (`TrialOutcome.GENERATOR`). One that was disturbed says nothing either way (`TrialOutcome.VOID`).
+"""
 
 from __future__ import annotations
 
@@ -41,19 +46,23 @@ class CapacityObjective(msgspec.Struct, frozen=True):
     def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> CapacityObjective:
         """Build the objective from the scenario's thresholds, with defaults for latency and failures. Raises UsageError
         if a threshold's sliding window applies to throughput or is longer than a trial (``step_s`` seconds)."""
-        given = [replace(one, scenario=None) for one in thresholds if applies_to_trials(one, scenario)]
-        for one in given:
-            if one.window_s is not None and (one.window_s > step_s or _is_throughput(one)):
-                why = "is not possible on throughput" if _is_throughput(one) else "must be no longer than --step"
-                raise UsageError(f"--threshold '{one}': in a capacity search, a window {why}")
-        each = sorted((one for one in given if not _is_throughput(one)), key=lambda one: not _is_latency(one))
-        if not any(map(_is_latency, each)):
-            each.insert(0, parse(DEFAULT_LATENCY_THRESHOLD))
-        text = " and ".join(_requirement_text(one, scenario) for one in each)
-        failures = (one for one in each if one.definition.family is MetricFamily.FAILURES)
-        if not any(_covers_all_operations(one, scenario.workload.mix) for one in failures):
-            each.append(parse(DEFAULT_FAILURE_THRESHOLD))
-        return cls((*each, parse(_NO_ELECTION_THRESHOLD)), tuple(filter(_is_throughput, given)), text)
+        given = []
+        for threshold in thresholds:
+            if applies_to_trials(threshold, scenario):
+                given.append(replace(threshold, scenario=None))
+        for threshold in given:
+            _refuse_unfit_window(threshold, step_s)
+        on_throughput = tuple(threshold for threshold in given if _is_throughput(threshold))
+        on_latency = [threshold for threshold in given if _is_latency(threshold)] or [parse(DEFAULT_LATENCY_THRESHOLD)]
+        others = [threshold for threshold in given if not _is_latency(threshold) and not _is_throughput(threshold)]
+
+        for_each_trial = on_latency + others
+        text = " and ".join(_requirement_text(threshold, scenario) for threshold in for_each_trial)
+        on_failures = [threshold for threshold in others if threshold.definition.family is MetricFamily.FAILURES]
+        if not any(_covers_all_operations(threshold, scenario.workload.mix) for threshold in on_failures):
+            for_each_trial.append(parse(DEFAULT_FAILURE_THRESHOLD))
+        for_each_trial.append(parse(_NO_ELECTION_THRESHOLD))
+        return cls(tuple(for_each_trial), on_throughput, text)
 
     @property
     def latency_limit_s(self) -> float:
@@ -61,11 +70,8 @@ class CapacityObjective(msgspec.Struct, frozen=True):
 
     def throughput_failures(self, best: ScenarioResult) -> tuple[str, ...]:
         """Return a message for each throughput threshold that the ``best`` trial fails."""
-        return tuple(
-            threshold_failure_text(result)
-            for one in self.throughput_thresholds
-            if (result := check_against_result(one, best)).failed
-        )
+        outcomes = [check_against_result(threshold, best) for threshold in self.throughput_thresholds]
+        return tuple(threshold_failure_text(outcome) for outcome in outcomes if outcome.failed)
 
     def classify_trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
         """Classify a run of ``step_s`` planned seconds. ``idle_s`` is the median latency without queueing; ``new_term``
@@ -75,7 +81,7 @@ class CapacityObjective(msgspec.Struct, frozen=True):
             return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
         if result.load_standstills and not _generator_was_busy(result):
             return Trial(rate, TrialOutcome.VOID, LOAD_STOOD_STILL)
-        if new_term or any(not one.stalled for one in result.elections):
+        if new_term or any(not election.stalled for election in result.elections):
             return with_machine_of(result, Trial(rate, TrialOutcome.ELECTION, "election"))
         if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
             return Trial(rate, TrialOutcome.VOID, result.note)
@@ -84,36 +90,48 @@ class CapacityObjective(msgspec.Struct, frozen=True):
     def _classify_valid_trial(self, result: ScenarioResult, rate: int, step_s: float, idle_s: float) -> Trial:
         if result.load_standstills:  # a generator that is overloaded would do so again
             return Trial(rate, TrialOutcome.GENERATOR)
-        behind = fell_behind(result, step_s, idle_s)
-        failed = [
-            f"{parse(one.expression).aggregate_name} {current_value_text(one)}"
-            for one in result.thresholds
-            if one.failed
+        piled_up = fell_behind(result, step_s, idle_s)
+        failure_texts = [
+            f"{parse(threshold.expression).aggregate_name} {current_value_text(threshold)}"
+            for threshold in result.thresholds
+            if threshold.failed
         ]
-        if not (failed or behind):
+        if not failure_texts and not piled_up:
             if any(threshold.state is ThresholdState.INCONCLUSIVE for threshold in result.thresholds):
                 return Trial(rate, TrialOutcome.VOID, Reason.THRESHOLD_INCONCLUSIVE.value)
             return Trial(rate, TrialOutcome.SUSTAINED)
-        if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_limit_s:
-            return Trial(
-                rate,
-                TrialOutcome.GENERATOR,
-                f"{result.users} connections were too few: try more --users",
-                Bottleneck.GENERATOR,
-            )
-        if _generator_was_busy(result) or (not behind and self._event_loop_lag_explains_latency(result)):
+
+        # The rate was not sustained. Blame the cluster only if nothing on our side explains that.
+        busy_connections = rate * idle_s  # Little's law
+        if busy_connections > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_limit_s:
+            advice = f"{result.users} connections were too few: try more --users"
+            return Trial(rate, TrialOutcome.GENERATOR, advice, Bottleneck.GENERATOR)
+        if _generator_was_busy(result) or (not piled_up and self._event_loop_lag_explains_latency(result)):
             return Trial(rate, TrialOutcome.GENERATOR)
-        return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
+        return Trial(rate, TrialOutcome.OVERLOADED, failure_texts[0] if failure_texts else "requests piled up")
 
     def _event_loop_lag_explains_latency(self, result: ScenarioResult) -> bool:
-        lag = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
-        if lag is None or lag.max / 1000 < self.latency_limit_s / 2:
+        """Return whether only latencies failed, and would have passed without the generator's own worst delay."""
+        lag_ms = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
+        if lag_ms is None or lag_ms.max / 1000 < self.latency_limit_s / 2:
             return False
+        lag_us = lag_ms.max * 1000
         return all(
-            one.unit is Unit.MICROSECONDS and one.value is not None and one.value - lag.max * 1000 < one.limit
-            for one in result.thresholds
-            if one.failed
+            threshold.unit is Unit.MICROSECONDS
+            and threshold.value is not None
+            and threshold.value - lag_us < threshold.limit
+            for threshold in result.thresholds
+            if threshold.failed
         )
+
+
+def _refuse_unfit_window(threshold: Threshold, step_s: float) -> None:
+    if threshold.window_s is None:
+        return
+    if _is_throughput(threshold):
+        raise UsageError(f"--threshold '{threshold}': in a capacity search, a window is not possible on throughput")
+    if threshold.window_s > step_s:
+        raise UsageError(f"--threshold '{threshold}': in a capacity search, a window must be no longer than --step")
 
 
 def applies_to_trials(threshold: Threshold, scenario: Scenario) -> bool:
@@ -127,11 +145,15 @@ def applies_to_trials(threshold: Threshold, scenario: Scenario) -> bool:
 def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
     """Return whether requests piled up in a trial of ``step_s`` planned seconds, so that a longer run would fail any
     latency limit. ``idle_s`` is the median latency without queueing."""
-    outcome, slack_s = result.outcome, MAX_BACKLOG_SHARE * (result.warmup_s + step_s)
-    queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
+    outcome = result.outcome
+    max_queue_s = MAX_BACKLOG_SHARE * (result.warmup_s + step_s)
+    # The queue at the end, in seconds: the wait for the last responses, and the requests that were never sent.
+    overrun_s = result.duration_s - step_s - idle_s
+    queue_s = overrun_s + outcome.not_started / (result.rate or 1)
     # A growing queue delays the median by half its final length; a hiccup at the end does not.
-    growing = (outcome.p50_us or 0) / 1e6 - idle_s > slack_s / 2
-    return (queued_s > slack_s and growing) or outcome.unserved > MAX_BACKLOG_SHARE * outcome.requests
+    median_delay_s = (outcome.p50_us or 0) / 1e6 - idle_s
+    had_growing_queue = queue_s > max_queue_s and median_delay_s > max_queue_s / 2
+    return had_growing_queue or outcome.unserved > MAX_BACKLOG_SHARE * outcome.requests
 
 
 def _generator_was_busy(result: ScenarioResult) -> bool:
@@ -144,20 +166,29 @@ def _generator_was_busy(result: ScenarioResult) -> bool:
 
 def with_machine_of(result: ScenarioResult, trial: Trial) -> Trial:
     """Return the trial with what its run measured of this machine: the bottleneck, and whether it was busy."""
-    use = result.generator
     if trial.outcome is TrialOutcome.GENERATOR and not trial.bottleneck:
-        strains = [GeneratorStrain(0.0, 0.0, None)] if use is None else use.strains
-        strain = max(strains, key=lambda strain: strain.cpu + strain.wait)
-        bound = result.generator_bound
-        bottleneck = strain.bottleneck if bound is None else bound.bottleneck
-        workers = 0 if use is None else len(use.worker_cpu)
-        remedy = strain.remedy(workers) if bottleneck is strain.bottleneck else REMEDIES[bottleneck]
-        if bound is not None and bound.fitting_advice:  # which knows the workers' machines, and what ran out
-            remedy = bound.fitting_advice.removesuffix(f", or {LOWER_RATE}")
+        bottleneck, remedy = _bottleneck_and_remedy(result)
         trial = replace(trial, reason=f"{bottleneck.label}: try {remedy}", bottleneck=bottleneck)
     machine = result.machine
     starves_nodes = machine is not None and machine.filled_by is Bottleneck.OTHER_PROGRAMS and machine.nodes > 0
     return replace(trial, on_busy_machine=starves_nodes or trial.bottleneck is Bottleneck.OTHER_PROGRAMS)
+
+
+def _bottleneck_and_remedy(result: ScenarioResult) -> tuple[Bottleneck, str]:
+    """Return what limited the generator: as the run's own analysis says, or else its most strained process."""
+    strains = [GeneratorStrain(0.0, 0.0, None)]
+    workers = 0
+    if result.generator is not None:
+        strains = list(result.generator.strains)
+        workers = len(result.generator.worker_cpu)
+    worst = max(strains, key=lambda strain: strain.cpu + strain.wait)
+
+    bound = result.generator_bound
+    if bound is not None and bound.fitting_advice:  # which knows the workers' machines, and what ran out
+        return bound.bottleneck, bound.fitting_advice.removesuffix(f", or {LOWER_RATE}")
+    if bound is not None and bound.bottleneck is not worst.bottleneck:
+        return bound.bottleneck, REMEDIES[bound.bottleneck]
+    return worst.bottleneck, worst.remedy(workers)
 
 
 def _is_latency(threshold: Threshold) -> bool:

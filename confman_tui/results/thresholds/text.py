@@ -28,33 +28,44 @@ def format_threshold_value(value: float, unit: Unit, limit: float | None = None)
     """Format a value with its unit, adding digits if it would otherwise look equal to the limit."""
     if unit is Unit.COUNT:
         return f"{value:,.0f}" if value == int(value) else f"{value:,g}"
-    factor, after = _divisor_and_suffix(value, unit)
+    divisor, suffix = _divisor_and_suffix(value, unit)
     for digits in range(3, _MAX_SIGNIFICANT_DIGITS + 1):
-        text = _significant_digits_text(value / factor, digits)
-        if limit is None or value == limit or _significant_digits_text(limit / factor, digits) != text:
+        text = _significant_digits_text(value / divisor, digits)
+        if limit is None or value == limit or _significant_digits_text(limit / divisor, digits) != text:
             break
-    return text + after
+    return text + suffix
 
 
 def _divisor_and_suffix(value: float, unit: Unit) -> tuple[float, str]:
     if unit is Unit.SHARE:
         return 0.01, " %"
-    if unit in (Unit.BYTES, Unit.RATIO):
-        return (1024.0**2, " MB") if unit is Unit.BYTES else (1.0, "")
+    if unit is Unit.BYTES:
+        return 1024.0**2, " MB"
+    if unit is Unit.RATIO:
+        return 1.0, ""
     if unit is Unit.PER_SECOND:
         return 1.0, "/s"
-    in_us = 1.0 if unit is Unit.MICROSECONDS else 1e-6
-    if value == 0 or value >= 1e6 * in_us:
-        return 1e6 * in_us, " s"
-    return (1e3 * in_us, " ms") if value >= 1e3 * in_us else (in_us, " us")
+    # The value is a time, in microseconds or in seconds. These are in the same unit.
+    microsecond = 1.0 if unit is Unit.MICROSECONDS else 1e-6
+    millisecond = 1e3 * microsecond
+    second = 1e6 * microsecond
+    if value == 0 or value >= second:
+        return second, " s"
+    if value >= millisecond:
+        return millisecond, " ms"
+    return microsecond, " us"
 
 
 def _significant_digits_text(value: float, digits: int) -> str:
+    """Round to this many digits, but never within the whole part. Zeros at the end of a fraction are dropped."""
     if value == 0:
         return "0"
-    before = len(str(int(abs(value)))) if abs(value) >= 1 else 0
-    text = f"{value:,.{max(0, digits - before)}f}" if before else f"{value:.{digits}g}"
-    return text.rstrip("0").rstrip(".") if "." in text and before else text
+    if abs(value) >= 1:
+        whole_digits = len(str(int(abs(value))))
+        decimals = max(0, digits - whole_digits)
+        text = f"{value:,.{decimals}f}"
+        return text.rstrip("0").rstrip(".") if decimals else text
+    return f"{value:.{digits}g}"
 
 
 def threshold_glyph(threshold: ThresholdOutcome) -> str:
@@ -74,8 +85,12 @@ def current_value_text(threshold: ThresholdOutcome) -> str:
 
 
 def threshold_state_text(threshold: ThresholdOutcome) -> str:
-    why = f" ({one_line(threshold.why)})" if threshold.why else ""
-    return f"{'failed at ' if threshold.state is ThresholdState.FAILED else ''}{current_value_text(threshold)}{why}"
+    text = current_value_text(threshold)
+    if threshold.state is ThresholdState.FAILED:
+        text = f"failed at {text}"
+    if threshold.why:
+        text += f" ({one_line(threshold.why)})"
+    return text
 
 
 def threshold_failure_text(threshold: ThresholdOutcome) -> str:
@@ -92,18 +107,18 @@ def threshold_failure_text(threshold: ThresholdOutcome) -> str:
 
 
 def pass_fail_count_text(thresholds: Sequence[ThresholdOutcome]) -> str:
+    """Count the thresholds that did not pass or, if there are none, those that did."""
     if not thresholds:
         return ""
-    whole = len(thresholds)
-    many = "thresholds" if whole > 1 else "threshold"
+    total = len(thresholds)
+    noun = "thresholds" if total > 1 else "threshold"
+    states = [threshold.state for threshold in thresholds]
     parts = []
     for state in (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdState.INCONCLUSIVE):
-        number = sum(threshold.state is state for threshold in thresholds)
-        if number:
-            parts.append(
-                f"{number} of {whole} {many} {STATE_LABELS[state]}" if whole > 1 else f"threshold {STATE_LABELS[state]}"
-            )
+        if state in states:
+            subject = f"{states.count(state)} of {total} {noun}" if total > 1 else noun
+            parts.append(f"{subject} {STATE_LABELS[state]}")
     if parts:
         return ", ".join(parts)
-    passed = sum(threshold.state is ThresholdState.PASSED for threshold in thresholds)
-    return f"{passed} {many} passed" if passed == whole else f"{passed} of {whole} {many} passing"
+    passed = states.count(ThresholdState.PASSED)
+    return f"{passed} {noun} passed" if passed == total else f"{passed} of {total} {noun} passing"

@@ -68,16 +68,23 @@ class OtherIncidents(Note, frozen=True):
 
 
 def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Finding | None:
-    """Return the elections, restarts, write downtime and recoveries that none of the runs has; None without any. If
-    they are too many, the recoveries give way first, and then those with the least write downtime."""
+    """Return the elections, restarts, write downtime and recoveries that none of the runs has; None without any."""
     incidents = [statement for _, statement in sorted(_incidents(timeline, runs, now), key=itemgetter(0))]
+    if not incidents:
+        return None
+    return Finding.of_check(CHECK, FindingStatus.WARNING, *_shortened(incidents))
+
+
+def _shortened(incidents: list[Statement]) -> list[Statement]:
+    """Cut a long list, keeping its order. The recoveries give way first, and then those with the least downtime."""
     if len(incidents) > _MAX_LISTED:
         incidents = [incident for incident in incidents if not isinstance(incident, RecoveryBetweenRuns)] or incidents
-    if len(incidents) > _MAX_LISTED:
-        worst_last = sorted(range(len(incidents)), key=lambda index: _downtime_s(incidents[index]))
-        more = OtherIncidents(count=len(incidents) - _MAX_LISTED)
-        incidents = [*(incidents[index] for index in sorted(worst_last[-_MAX_LISTED:])), more]
-    return Finding.of_check(CHECK, FindingStatus.WARNING, *incidents) if incidents else None
+    if len(incidents) <= _MAX_LISTED:
+        return incidents
+    indexes_worst_last = sorted(range(len(incidents)), key=lambda index: _downtime_s(incidents[index]))
+    kept = [incidents[index] for index in sorted(indexes_worst_last[-_MAX_LISTED:])]
+    kept.append(OtherIncidents(count=len(incidents) - _MAX_LISTED))
+    return kept
 
 
 def long_downtime_between_runs(
@@ -109,7 +116,9 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
         )
         if not (is_of_election or any(_is_in_run(outage, run) for run in runs)):
             yield outage.start, _outage_statement(outage)
-    known_recoveries = {(recovery.node, recovery.at) for run in runs for recovery in run.returns}
+    known_recoveries: set[tuple[str, float]] = set()
+    for run in runs:
+        known_recoveries.update((recovery.node, recovery.at) for recovery in run.returns)
     for recovery in timeline.recoveries:
         if (recovery.node, recovery.at) not in known_recoveries and recovery.total_s is not None:
             yield recovery.at, RecoveryBetweenRuns(nodes=(recovery.node,), seconds=recovery.total_s)
@@ -117,13 +126,16 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
 
 def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) -> list[tuple[Election, str]]:
     """Return each change of leader that none of the runs has, with its new leader, unless it is part of a restart."""
-    known_origins = {election.origin for run in runs for election in run.elections}
-    return [
-        (election, election.new_leader)
-        for election in timeline.elections
-        if election.new_leader is not None and not election.stalled and election.origin not in known_origins
-        if not (election.is_restart or timeline.is_part_of_restart_between_runs(election))
-    ]
+    known_origins: set[float] = set()
+    for run in runs:
+        known_origins.update(election.origin for election in run.elections)
+    outside = []
+    for election in timeline.elections:
+        if election.new_leader is None or election.stalled or election.origin in known_origins:
+            continue
+        if not (election.is_restart or timeline.is_part_of_restart_between_runs(election)):
+            outside.append((election, election.new_leader))
+    return outside
 
 
 def _overlaps(outage: Outage, election: Election) -> bool:

@@ -76,14 +76,16 @@ class WatchSummary:
         clone = copy(self)
         clone.causes = dict(self.causes)
         clone._cause_labels = dict(self._cause_labels)
-        clone.health, clone.unobserved = self.health.copy(), self.unobserved.copy()
+        clone.health = self.health.copy()
+        clone.unobserved = self.unobserved.copy()
         return clone
 
     def add(self, update: ClusterView | Fact | Election | Unobserved | ClusterRestart) -> None:
         match update:
             case ClusterView():
                 self._track_leader(update)
-                self.started_at, self.view = self.started_at or update.at, update
+                self.started_at = self.started_at or update.at
+                self.view = update
             case Unobserved():
                 self.unobserved.add(update)
                 if update.cause is Blindness.NOT_POLLED and update.end is not None:
@@ -127,26 +129,49 @@ class WatchSummary:
         return Counter(self._cause_labels[origin] for origin in origins)
 
     def _track_leader(self, view: ClusterView) -> None:
+        """Begin, confirm or end a period without a leader.
+
+        A period begins when we see no leader, but counts only once it is confirmed: a member says that it has none, or
+        the next leader or term is another one. Until then, the leader may only have been out of our sight.
+        """
         self.node_ever_responded = self.node_ever_responded or bool(view.responding)
         if view.leader is not None:
-            self._is_leaderless |= self._last_leader_and_term not in (None, (view.leader, view.term))
-            is_elected = self._last_leader_and_term != (view.leader, view.term) or self._has_leader_stepped_down
-            self._has_leader_stepped_down = False
-            self._end_leaderless_period(view.leader_since or view.at, by_election=is_elected)
-            self.leader_ever_seen, self._last_leader_and_term = True, (view.leader, view.term)
+            self._on_leader(view.leader, view.term, since=view.leader_since or view.at)
         elif self._is_leaderless and view.unconfigured_leader is not None:
             self._end_leaderless_period(view.at, by_election=True)
         # The leader may refuse its polls, or not have been polled yet.
         elif not (view.leader_is_hidden or any(node.state is NodeState.UNKNOWN for node in view.nodes)):
-            if self._leaderless_since is None:
-                led = self.view.leader if self.view is not None else None
-                lost = (node.since for node in view.nodes if node.node == led and node.state is not NodeState.LEADER)
-                self._leaderless_since = next(lost, None) or view.at
-            if self._last_leader_and_term is not None and has_stepped_down(view, self._last_leader_and_term[0]):
+            self._on_no_leader(view)
+
+    def _on_leader(self, leader: str, term: int | None, since: float) -> None:
+        has_changed = self._last_leader_and_term != (leader, term)
+        if has_changed and self._last_leader_and_term is not None:
+            self._is_leaderless = True
+        was_elected = has_changed or self._has_leader_stepped_down
+        self._has_leader_stepped_down = False
+        self._end_leaderless_period(since, by_election=was_elected)
+        self.leader_ever_seen = True
+        self._last_leader_and_term = (leader, term)
+
+    def _on_no_leader(self, view: ClusterView) -> None:
+        if self._leaderless_since is None:
+            self._leaderless_since = self._leader_lost_at(view)
+        if self._last_leader_and_term is not None:
+            last_leader, _ = self._last_leader_and_term
+            if has_stepped_down(view, last_leader):
                 self._has_leader_stepped_down = True
-            # A leader without an endpoint is confirmed by the next poll.
-            is_starting = not self.leader_ever_seen and _reports_leader_without_endpoint(view)
-            self._is_leaderless |= view.member_lacks_leader and not is_starting
+        # A leader without an endpoint is confirmed by the next poll.
+        is_starting = not self.leader_ever_seen and _reports_leader_without_endpoint(view)
+        if view.member_lacks_leader and not is_starting:
+            self._is_leaderless = True
+
+    def _leader_lost_at(self, view: ClusterView) -> float:
+        """Return since when the previous view's leader is in another state, or else the time of this view."""
+        previous_leader = self.view.leader if self.view is not None else None
+        for node in view.nodes:
+            if node.node == previous_leader and node.state is not NodeState.LEADER:
+                return node.since or view.at
+        return view.at
 
     def _end_leaderless_period(self, at: float, *, by_election: bool) -> None:
         seconds = self.current_leaderless_s(at)
@@ -155,7 +180,8 @@ class WatchSummary:
             periods.sort(key=lambda period: (period.ended_by_election, -period.seconds))
             self.leaderless_periods = tuple(periods[:MAX_LEADERLESS_PERIODS])
         # first, so that Prometheus' thread never counts this period twice
-        self._leaderless_since, self._is_leaderless = None, False
+        self._leaderless_since = None
+        self._is_leaderless = False
         self._past_leaderless_s += seconds
         self.longest_leaderless_s = max(self.longest_leaderless_s, seconds)
 
@@ -170,13 +196,17 @@ class WatchSummary:
     def current_leaderless_s(self, now: float) -> float:
         """Return the observed time since the leader was lost; 0 until a member confirms that loss."""
         since = self._leaderless_since
-        return self.unobserved.observed_s(since, now) if since is not None and self._is_leaderless else 0.0
+        if since is None or not self._is_leaderless:
+            return 0.0
+        return self.unobserved.observed_s(since, now)
 
     def unobserved_s(self, now: float) -> float:
-        return sum(one.seconds for one in self.unobserved.of_cluster(end=now))
+        return sum(gap.seconds for gap in self.unobserved.of_cluster(end=now))
 
     def responding_by_node(self) -> Mapping[str, bool]:
-        return {node.node: node.state not in NO_RESPONSE_STATES for node in self.view.present} if self.view else {}
+        if not self.view:
+            return {}
+        return {node.node: node.state not in NO_RESPONSE_STATES for node in self.view.present}
 
 
 def _reports_leader_without_endpoint(view: ClusterView) -> bool:
