@@ -194,11 +194,11 @@ def run_state_text(run: Manifest) -> str:
 
 
 def run_details_text(run: StoredRun, *, verbose: bool = False) -> str:
-    """Return the run's result, and below it how it was made. ``verbose`` adds the diagnostics."""
+    """Return the run's result, and below it how it was made. ``verbose`` adds proofs, notes and diagnostics."""
     terminal = terminal_of(sys.stdout)
     page = _page_of(run, verbose=verbose)
     if not verbose:
-        page = page.without_diagnostics()
+        page = page.without_diagnostics().folded("--verbose")
     screen = terminal or PLAIN
     origin = section_lines(Section(run_details_table(run)), min(screen.width, MAX_TABLE_WIDTH))
     return f"{render_text([replace(page, footer=())], terminal)}\n\n{screen.render(origin)}"
