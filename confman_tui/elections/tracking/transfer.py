@@ -1,8 +1,14 @@
 """Recognizes a leadership transfer from the polls around a change of leader. No I/O.
 
-Several handovers can pass between two polls. They are then one transfer of several terms, perhaps to the same node.
-Terms also pass in a vote without a winner, which takes an election timeout, and while a member campaigns alone, which
-does not follow the leader meanwhile.
+Nodes don't report transfers (or "handovers"). But an ordinary election begins only after an election timeout, so a
+successor that leads sooner than that is evidence of one. There are two forms:
+
+- at shutdown: the old leader closes its port, and its successor leads at once;
+- seamless: the old leader keeps responding, and follows its successor.
+
+Several handovers can pass between two polls. They are then one transfer of several terms (``rounds``), perhaps back
+to the same node. Two other things also raise the term, and must be ruled out: a vote without a winner, which takes an
+election timeout, and a member that campaigns alone, which does not follow the leader meanwhile.
 """
 
 from __future__ import annotations
@@ -30,22 +36,27 @@ _LEADERLESS_S = 0.2
 
 
 def transfer_evidence(evidence: ElectionEvidence, election: Election, *, is_handed_on: bool = False) -> str:
-    """Return the evidence that this election was a transfer, as text; empty if there is none. Nodes don't report
-    transfers, so a successor that leads sooner than an election timeout is taken as evidence.
-    ``is_handed_on``: whether the successor was lost in turn before the election was over."""
+    """Return the evidence that this election was a transfer, as text; empty if there is none. ``is_handed_on`` says
+    that the successor was lost in turn before the election was over."""
     fault = election.fault
-    if election.rounds < (2 if election.new_leader == election.old_leader else 1):
+    min_rounds = 2 if election.new_leader == election.old_leader else 1  # to another node and back takes two
+    if election.rounds < min_rounds:
         return ""
     if fault is not None and (fault.command is None or not fault.kind.ends_process):
         return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
+
     polls = [poll for poll in evidence.responses.polls if poll.sent >= evidence.leading_since]
-    if (change := _leader_change(evidence, polls, election.term_before or 0)) is None:
+    change = _leader_change(evidence, polls, election.term_before or 0)
+    if change is None:
         return ""
     if election.rounds > 1 and not _is_series_of_handovers(evidence, election, change):
         return ""
-    if (closed_at := _port_closed_at(evidence, polls, change.last_led_at)) is not None:
+
+    closed_at = _port_closed_at(evidence, polls, change.last_led_at)
+    if closed_at is not None:
         handed_over = _handed_over_at_shutdown(evidence, change, closed_at, fault)
         return "the old leader handed over and shut down" if handed_over else ""
+
     seamless = change.is_quick and _downtime_s(evidence, election, change, is_handed_on=is_handed_on) < MAX_TRANSFER_S
     if seamless and evidence.old_leader_rejoined_at is not None and _old_leader_kept_responding(evidence, polls):
         return _describe_seamless_change(election.rounds)
@@ -59,11 +70,12 @@ def _describe_seamless_change(terms: int) -> str:
 
 
 class _LeaderChange(msgspec.Struct, frozen=True):
-    """When the old leader last claimed to lead, and when any node last reported its term and first a higher one."""
-
     last_led_at: float
+    """When the old leader last claimed to lead."""
     old_term_seen_at: float
+    """When any node last reported the old term."""
     new_term_seen_at: float
+    """When any node first reported a higher term."""
 
     @property
     def is_quick(self) -> bool:
@@ -74,22 +86,31 @@ def _leader_change(evidence: ElectionEvidence, polls: Sequence[Poll], old_term: 
     """Return the times of the change; None if the polls don't show them, or rule out a transfer: the old leader did not
     know of its successor, or a follower had already given it up."""
     replies = [poll for poll in polls if poll.kind is PollKind.ANSWER]
-    before = [poll for poll in replies if poll.term == old_term]
-    # its only claim may be older than the poll that confirmed it
-    own = (poll for poll in evidence.responses.polls if poll.node == evidence.old_leader and poll.term == old_term)
-    led = [poll.sent for poll in own if poll.role == "leader"]
-    after = [poll.answered for poll in replies if (poll.term or 0) > old_term]
-    if not led or not after or max(led) > min(after) + _LEADERLESS_S or _was_given_up(evidence, before):
+    in_old_term = [poll for poll in replies if poll.term == old_term]
+    in_new_terms = [poll for poll in replies if (poll.term or 0) > old_term]
+    # All polls are searched, since the old leader's only claim may be older than the poll that confirmed it.
+    of_old_leader = (poll for poll in evidence.responses.polls if poll.node == evidence.old_leader)
+    claims = [poll for poll in of_old_leader if poll.term == old_term and poll.role == "leader"]
+    if not claims or not in_new_terms:
         return None
-    return _LeaderChange(max(led), max((poll.sent for poll in before), default=max(led)), min(after))
+
+    last_led_at = max(poll.sent for poll in claims)
+    new_term_seen_at = min(poll.answered for poll in in_new_terms)
+    was_unaware_of_successor = last_led_at > new_term_seen_at + _LEADERLESS_S
+    if was_unaware_of_successor or _was_given_up(evidence, in_old_term):
+        return None
+    old_term_seen_at = max((poll.sent for poll in in_old_term), default=last_led_at)
+    return _LeaderChange(last_led_at, old_term_seen_at, new_term_seen_at)
 
 
 def _downtime_s(evidence: ElectionEvidence, election: Election, change: _LeaderChange, *, is_handed_on: bool) -> float:
     """Return the write downtime that may be an election timeout. In a series of handovers, that is only the part before
     the new term: each drops the writes that the previous leader has forwarded, which then hang."""
     downtime_s = election.without_writes_s or 0.0
-    if is_handed_on or election.rounds > 1 or evidence.lost_at - evidence.leading_since < LONG_SILENCE_S:
-        return downtime_s - max(0.0, election.origin + (election.first_write_s or 0.0) - change.new_term_seen_at)
+    has_led_briefly = evidence.lost_at - evidence.leading_since < LONG_SILENCE_S
+    if is_handed_on or election.rounds > 1 or has_led_briefly:
+        first_write_at = election.origin + (election.first_write_s or 0.0)
+        return downtime_s - max(0.0, first_write_at - change.new_term_seen_at)
     return downtime_s
 
 
@@ -132,11 +153,12 @@ def _handed_over_at_shutdown(
 
 
 def _old_leader_kept_responding(evidence: ElectionEvidence, polls: Iterable[Poll]) -> bool:
-    """Return whether it did so until it followed its successor. Its maintenance may begin right after that."""
+    """Return whether the old leader responded until it followed its successor. What comes later does not count, since
+    its maintenance may begin right then."""
     since = evidence.campaigned_at - evidence.look_back_s
     until = evidence.old_leader_rejoined_at or inf
     own = [poll for poll in polls if poll.node == evidence.old_leader and since <= poll.sent <= until]
-    no_gap = all(later.answered - one.sent < LONG_SILENCE_S for one, later in pairwise(own))
+    no_gap = all(later.answered - earlier.sent < LONG_SILENCE_S for earlier, later in pairwise(own))
     return no_gap and all(poll.kind is PollKind.ANSWER for poll in own)
 
 
@@ -151,5 +173,5 @@ def _wrote_throughout(evidence: ElectionEvidence, since: float) -> bool:
 
 
 def _sent_during_old_leadership(poll: Poll, evidence: ElectionEvidence) -> bool:
-    """A late response may show the successor's own campaign."""
+    """Return whether the poll lies well within that time. A late response may show the successor's own campaign."""
     return evidence.leading_since + _LEADERLESS_S < poll.sent and poll.answered < evidence.campaigned_at - _LEADERLESS_S

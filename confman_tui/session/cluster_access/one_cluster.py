@@ -1,4 +1,8 @@
-"""Checks before the first write that all endpoints belong to the same cluster."""
+"""Checks before the first write that all endpoints belong to the same cluster.
+
+Where a system reports a cluster ID or a member list, that decides. Otherwise all endpoints must name the same leader.
+They may differ during an election, so they get a few election timeouts to agree.
+"""
 
 from __future__ import annotations
 
@@ -34,9 +38,10 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float 
     if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, names, writing), within_s):
         return
     # The followers of another cluster would have replaced a dead leader by now.
-    if not (apart := _nodes_disagreeing_on_leader(monitor.view, names, writing, _FOLLOWING | UNREACHABLE_STATES)):
+    disagreeing = _nodes_disagreeing_on_leader(monitor.view, names, writing, _FOLLOWING | UNREACHABLE_STATES)
+    if not disagreeing:
         return
-    named = ", ".join(f"{node.node} names {node.names_leader}" for node in apart)
+    named = ", ".join(f"{node.node} names {node.names_leader}" for node in disagreeing)
     raise MixedClustersError(
         f"the endpoints have different leaders ({named}), so they belong to different clusters or are partitioned: "
         "list members of one cluster, or allow a longer election with --wait"
@@ -63,17 +68,20 @@ def _nodes_disagreeing_on_leader(
     if not writing and view.membership.spare_votes(followers) >= 0:
         # A deposed leader that is cut off looks like this, and is what a watch is there to show.
         nodes = [node for node in nodes if node.state is not NodeState.STALE_LEADER or node.term == view.term]
-    return nodes if len({node.names_leader for node in nodes}) > 1 else []
+    named_leaders = {node.names_leader for node in nodes}
+    return nodes if len(named_leaders) > 1 else []
 
 
 def require_matching_ids(view: ClusterView, polls: Sequence[Poll]) -> None:
-    """Raise UsageError with what was expected and what came back, given each endpoint's latest poll."""
+    """Raise UsageError if a plug-in gives a node's ID in different forms: as its own, as a member's, or as the
+    leader's. ``polls`` has each endpoint's latest poll."""
     own_ids = {poll.node: poll.own_name for poll in polls if poll.own_name}
     leader_ids = dict.fromkeys(poll.leader for poll in polls if poll.leader)
     membership = view.membership
     unmatched = [url for url in view.ready if url in membership.unidentified]
     if unmatched and membership.unlisted:
-        listed, given = ", ".join(member.raft_id for member in membership.members), own_ids.get(unmatched[0], "none")
+        listed = ", ".join(member.raft_id for member in membership.members)
+        given = own_ids.get(unmatched[0], "none")
         raise UsageError(
             f"the plug-in's IDs don't match: expected the id in the status of {unmatched[0]} to be one of members() "
             f"({listed}), got {given}"

@@ -30,6 +30,7 @@ def replace_lookalikes(text: str) -> str:
 
 def normalise_input(text: str) -> str:
     """Replace look-alike characters, collapse whitespace and strip quotes. Too lossy for text such as passwords."""
+    # A thin space before a group of three digits separates thousands, so it must not become an ordinary space.
     text = re.sub(rf"(?a)(?<=\d)[{THIN_SPACES}](?=\d{{3}}(?!\d))", "_", text)
     text = " ".join(replace_lookalikes(text).split())
     quoted = re.fullmatch(r"""(["'])(.*)\1""", text)
@@ -40,7 +41,12 @@ def quote_input(text: str) -> str:
     """Quote text for an error message, shortened and with unprintable characters escaped."""
     if len(text) > _MAX_QUOTED_CHARS:
         text = text[: _MAX_QUOTED_CHARS - 1] + "…"
-    return f"'{''.join(c if c.isprintable() else c.encode('unicode_escape').decode() for c in text)}'"
+    escaped = "".join(map(_escaped, text))
+    return f"'{escaped}'"
+
+
+def _escaped(character: str) -> str:
+    return character if character.isprintable() else character.encode("unicode_escape").decode()
 
 
 def describe_character(character: str) -> str:
@@ -54,12 +60,13 @@ def closest(word: str, known: Iterable[str]) -> str | None:
 
     names = {_fold_case_and_dashes(name): name for name in known}
     word = _fold_case_and_dashes(word)
-    begins = [name for name in names if len(word) > 1 and name.startswith(word)]
-    near = get_close_matches(word, names, 1, 0.85)
-    contains = [name for name in names if len(word) > 2 and f"-{word}" in name]
-    for found in (begins, near, contains, get_close_matches(word, names, 1, 0.7)):
-        if found:
-            return names[min(found, key=len)]
+    beginning_with_word = [name for name in names if len(word) > 1 and name.startswith(word)]
+    very_similar = get_close_matches(word, names, n=1, cutoff=0.85)
+    containing_word = [name for name in names if len(word) > 2 and f"-{word}" in name]
+    similar = get_close_matches(word, names, n=1, cutoff=0.7)
+    for matches in (beginning_with_word, very_similar, containing_word, similar):
+        if matches:
+            return names[min(matches, key=len)]
     return None
 
 
