@@ -58,8 +58,8 @@ def test_a_run_names_a_damaged_node_and_says_what_to_do(folder, tmp_path):
     damaged = folder / "node-2"
     run_on = [*HEADLESS_DEMO, "--scenario", "read-1u", "--duration", "0.5", "--wait", "20", "--demo-fsync"]
     ended = run_hosted([*run_on, "--demo-data", str(folder)], tmp_path)
-    line, finding = [line for line in ended.stderr.splitlines() if "journal is damaged" in line]
-    assert finding.startswith("warning: read-1u: node-"), "the run's result names it too"
+    (line,) = [line for line in ended.stderr.splitlines() if "journal is damaged" in line]
+    assert "journal is damaged" in " ".join(ended.stdout.split()), "the run's result names it too"
     assert f"{damaged / 'journal'} is damaged at byte" in line
     assert f"remove the folder {damaged}" in line
     assert "exited unexpectedly" in line

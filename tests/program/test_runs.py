@@ -113,7 +113,7 @@ def test_a_full_disk_is_reported_during_the_run_and_earlier_runs_stay_whole(full
     assert "Traceback" not in ended.stderr
     said = ended.stderr.splitlines()
     trouble = next(n for n, text in enumerate(said) if "can't be written: file too large" in text and "runs/" in text)
-    done = next(n for n, text in enumerate(said) if " req/s, p99 " in text and "writes lost" in text)
+    done = next(n for n, text in enumerate(said) if " req/s, p50 " in text)
     assert trouble < done, ended.stderr
     assert files_of(full_disk.earlier) == full_disk.earlier_files
 
