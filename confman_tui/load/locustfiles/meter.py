@@ -164,8 +164,10 @@ class Meter:
     ) -> None:
         """Count a request. This runs for each one, so its steps are not functions of their own, and the unused keywords
         of Locust's clients are named because that is faster than ``**``."""
-        row = self._stats_rows.get((request_type, name)) or self._new_stats_row(request_type, name)
-        method, shown_name, label, has_read_type = row
+        method, shown_name, label, is_read = (
+            self._stats_rows.get((request_type, name))
+            or self._new_stats_row(request_type, name)  # also for each request beyond `MAX_NAMES`
+        )
 
         # Which node did it go to?
         url = str(url)
@@ -176,13 +178,12 @@ class Meter:
             has_scheme = url.partition("/")[0][-1:] == ":"
             node = UNKNOWN_NODE if has_scheme else NO_NODE
 
-        # Was it a read?
-        if has_read_type:
-            is_read = True
-        elif node is NO_NODE:
-            is_read = self._system_reads(request_type, name, response)
-        else:
-            is_read = self._system_reads(request_type, url[len(origin) :] or "/", response)
+        # If its type does not say that it was a read, the system may know from its path.
+        if not is_read:
+            if node is NO_NODE:
+                is_read = self._system_reads(request_type, name, response)
+            else:
+                is_read = self._system_reads(request_type, url[len(origin) :] or "/", response)
 
         # How long did it take, and did it fail?
         if type(response_time) is not float or type(response_length) is not int:
