@@ -76,6 +76,11 @@ async def test_what_a_node_has_not_reported_is_left_out(tmp_path):
         assert "memory · MB max 140 in use 140" in words_of(board)
         assert "longest 20 ms" in board.text()
         assert "election timeout" not in board.text()
+        board.clock.now += 10
+        await board.emit(NodesSampled(board.clock.now, (NodeUsage(A, None, None),)))
+        await board.drawn()
+        assert "memory · MB max 140 last seen 140" in words_of(board)
+        assert "only known" not in board.text()
         await board.press("right")
         assert "1 · duration unknown" in board.text()
         assert [

@@ -142,9 +142,9 @@ class NodePage:
             yield from self._note("unknown")
         if member is None or self._state.health is None:
             return
-        if member.problem_text:
+        if member.problem_text and (self._view is None or not self._values.is_silent):
             yield from self._wrapped(member.problem_text, self._theme.text if member.works else self._theme.warn)
-        elif not member.evidence.serves:
+        elif not (member.problem_text or member.evidence.serves):
             yield from self._note("up (serving not checked)")
         for finding in self._state.health.findings:
             if _concerns(finding, member):
@@ -196,8 +196,7 @@ class NodePage:
             yield from self._note(f"none: {latest.detail}")
 
     def _why_no_usage(self) -> Iterator[Content]:
-        usage = self._state.node_usage.get(self._node)
-        if usage is None or (usage.memory_bytes is None and usage.disk_bytes is None):
+        if self._node not in self._frame.history.inside_nodes.max_memory_bytes:
             is_ours = self._state.config is not None and self._state.config.demo
             yield from self._note(f"memory: {self._nothing_yet()}" if is_ours else _ONLY_LOCAL)
 

@@ -16,6 +16,7 @@ from confman_tui.tui.nodes.snapshots import shortest_election_timeout_ms
 from confman_tui.tui.state.frame import Frame
 
 _MIN_CPU_TOP_PER_CENT = 10
+_MAX_READING_AGE_S = 3.0
 _MIN_SNAPSHOT_MS = 1.0
 """Most logs have no finer times, and a logarithmic axis has no zero."""
 _TIMING_NAMES = {"applies": "apply", "flushes": "fsync"}
@@ -27,6 +28,12 @@ class _NodePlot(TimePlot):
         self._node = node
 
 
+def _usage_name(view: PlotView, values: ColumnValues) -> str:
+    """Name a line in the legend, which adds its last value. That is old if the process has ended."""
+    first_recent = max(view.grid.cell_at(view.axis.now - _MAX_READING_AGE_S) - 1, 0)
+    return "in use" if any(value is not None for value in values[first_recent:]) else "last seen"
+
+
 class NodeMemoryPlot(_NodePlot):
     """Plots the resident memory, and what it was before the first run, so that one sees whether it comes back."""
 
@@ -36,7 +43,7 @@ class NodeMemoryPlot(_NodePlot):
         used = view.grid.peaks(
             (start, end, usage.memory_bytes / MB) for start, end, usage in readings if usage.memory_bytes
         )
-        lines = [Series("in use", "p99", used)]
+        lines = [Series(_usage_name(view, used), "p99", used)]
         if before_bytes := store.memory_before_first_run.get(self._node):
             level = [None if value is None else before_bytes / MB for value in used]
             lines.insert(0, Series("before the first run", "before", level))
@@ -48,7 +55,8 @@ class NodeCpuPlot(_NodePlot):
     def plot(self, view: PlotView) -> Plot:
         readings = view.history.inside_nodes.cpu(self._node, view.grid.start, view.grid.end)
         per_cent = view.grid.peaks((start, end, round(cores * 100, 1)) for start, end, cores in readings)
-        return Plot("CPU · % of a core", lines=[Series("in use", "ok", per_cent)], min_top=_MIN_CPU_TOP_PER_CENT)
+        line = Series(_usage_name(view, per_cent), "ok", per_cent)
+        return Plot("CPU · % of a core", lines=[line], min_top=_MIN_CPU_TOP_PER_CENT)
 
 
 class NodeTimingPlot(_NodePlot):
