@@ -18,6 +18,7 @@ from confman_tui.history.finding import Evidence as Evidence
 from confman_tui.presentation.graphs.change_bars import ChangeBars
 from confman_tui.presentation.graphs.graph import Graph, TimeGraphs
 from confman_tui.presentation.graphs.of_election import ElectionPicture
+from confman_tui.presentation.graphs.round_bars import RoundBars
 from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
 from confman_tui.presentation.tables.table import Table as Table
 from confman_tui.presentation.tables.table import Tone as Tone
@@ -233,6 +234,8 @@ class Section:
     """How many of the ``brief`` events stay, however long the page is: one, if it explains an election."""
     bars: ChangeBars | None = None
     """Replaces the table in every output that can draw."""
+    round_bars: RoundBars | None = None
+    """Drawn beside the rows of a drill's rounds, which then follow the verdict at once, before any tiles."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:

@@ -391,11 +391,7 @@ class ConfigurationChanged(NextRuns):
     link_faults_end_with_process: bool = True
     """Whether a node that is restarted has all its links again."""
     key_only_faults: tuple[FaultKind, ...] = ()
-    """Those of ``faults`` that a drill may not inject, because ``--allow-faults`` was not given."""
-
-    @property
-    def drill_faults(self) -> tuple[FaultKind, ...]:
-        return tuple(kind for kind in self.faults if kind not in self.key_only_faults)
+    """Those of ``faults`` that only a key may inject, after a question: ``--allow-faults`` was not given."""
 
 
 Event = (

@@ -147,12 +147,13 @@ def test_a_drill_has_the_same_layout():
     assert lines[2] == "Rounds, in seconds"
     assert "88.0 req/s, p50 34.1 ms, p99 110 ms" in unwrapped(" ".join(lines[: lines.index("", 2)]))
     assert lines[lines.index("", 2) + 1].startswith("▲ 1 of 3 rounds could not be checked → run the drill again")
-    assert re.split(r"  +", lines[lines.index("Rounds, in seconds") + 1]) == [
+    assert re.split(r"  +", lines[lines.index("Rounds, in seconds") + 1])[:6] == [
         "round",
         "node",
         "winner",
         "write downtime",
         "client stall",
+        "0 s",
     ]
 
 

@@ -112,7 +112,8 @@ def test_an_inconclusive_round_never_counts():
 
 
 def test_the_drills_table():
-    assert in_pipe(_drill()).partition("\nRounds\n")[2].splitlines()[:9] == [
+    first, _, details = in_pipe(_drill()).partition("\nRounds in detail\n")
+    assert details.splitlines()[:7] == [
         "round   node            winner          detection and voting  takeover  first write  downtime  stall",
         "1       127.0.0.1:6100  127.0.0.1:6200                  1.43      0.17         1.60      1.62      -",
         "2       127.0.0.1:6100  127.0.0.1:6200                  1.43      0.17         1.60      2.62      -",
@@ -120,9 +121,10 @@ def test_the_drills_table():
         "min                                                     1.43      0.17         1.60      1.62      -",
         "median                                                  1.43      0.17         1.60      2.12      -",
         "max                                                     1.43      0.17         1.60      2.62      -",
-        "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
-        "round 3 inconclusive: too few writes to measure",
     ]
+    for note in ("round 2: 127.0.0.1:6100 did not come back: not ready for 30 s", "round 3 inconclusive: too few"):
+        assert note in first
+        assert note not in details
 
 
 def test_an_imprecise_round_shows_its_margin():

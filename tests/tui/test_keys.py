@@ -769,7 +769,7 @@ async def test_a_nodes_recovery_or_its_failure_is_shown(tmp_path):
             recovered, failed = lines[lines.index(head) + 1 :][:2]
             assert re.search(r" 1 +:6200 .* 33\.10$", recovered[:end]), width
             assert re.search(r" 2 +:6300 .* -$", failed[:end]), width
-            text = " ".join(str(board.app.screen.query_one("#rounds").render()).split())
+            text = " ".join(str(board.app.screen.query_one("#verdict").render()).split())
             assert f"round 2: :6300 {sentence}" in text, width
             await board.press("escape")
             assert board.at_home()

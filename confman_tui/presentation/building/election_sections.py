@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import takewhile
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted, name_list, plural_s
@@ -13,7 +12,8 @@ from confman_tui.elections.text.details import detail_sentences, what_to_try_tex
 from confman_tui.elections.text.explanation import shared_explanations
 from confman_tui.elections.text.of_diagnosis import with_advice
 from confman_tui.elections.text.of_traits import shared_text
-from confman_tui.presentation.graphs.of_election import election_picture, number_and_count
+from confman_tui.presentation.graphs.of_election import ElectionPicture, election_picture, number_and_count
+from confman_tui.presentation.graphs.round_bars import round_bars
 from confman_tui.presentation.page import ElectionGallery, Section, Table
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
@@ -43,48 +43,70 @@ def elections_section(elections: Sequence[Election], names: NodeNames) -> Sectio
     if frequent_elections(elections) is None:  # or else the warning says it
         notes += filter(None, [shared_text(elections, names)])
     longest = [elections[index] for index in sorted(_longest_first(elections)[:_BRIEF_EXPLANATIONS])]
-    details = [detail_sentences(election, names) for election in longest]
-    advice = [what_to_try_text(election) for election in longest]
-    # what holds for all of them is said once, at the end
-    shared = [sentence for sentence in details[0] if all(sentence in own for own in details)] if longest[1:] else []
-    shared_advice = advice[0] if longest[1:] and len(set(advice)) == 1 else ""
-    for election, sentences, own_advice in zip(longest, details, advice, strict=True):
-        text = " ".join(sentence for sentence in sentences if sentence not in shared)
-        if text := with_advice(text, "" if shared_advice else own_advice).strip():
-            notes.append(f"{start_time_text(election)}: {text}")
-    notes.append(with_advice(" ".join(shared), shared_advice).strip())
+    notes += _details_with_advice(longest, names)
     return Section(replace(table, notes=notes), place="wide", in_html=False)
+
+
+def _details_with_advice(elections: Sequence[Election], names: NodeNames) -> list[str]:
+    """Return a note for each election. What holds for all of several is said once, in a last note."""
+    details = [detail_sentences(election, names) for election in elections]
+    advice = [what_to_try_text(election) for election in elections]
+    shared_details: list[str] = []
+    shared_advice = ""
+    if len(elections) > 1:
+        shared_details = details[0]
+        for sentences in details[1:]:
+            shared_details = [sentence for sentence in shared_details if sentence in sentences]
+        if len(set(advice)) == 1:
+            shared_advice = advice[0]
+
+    notes = []
+    for election, sentences, own_advice in zip(elections, details, advice, strict=True):
+        own_details = " ".join(sentence for sentence in sentences if sentence not in shared_details)
+        if text := with_advice(own_details, "" if shared_advice else own_advice).strip():
+            notes.append(f"{start_time_text(election)}: {text}")
+    notes.append(with_advice(" ".join(shared_details), shared_advice).strip())
+    return notes
 
 
 def election_gallery(elections: Sequence[Election], names: NodeNames) -> ElectionGallery | None:
     """Return the pictures of the elections in their order, or of the longest if they are too many."""
     if not elections:
         return None
-    shown: list[int] = []
+    pictures = []
+    for index in _indexes_to_picture(elections):
+        number, count = number_and_count(elections, index)
+        pictures.append((start_time_text(elections[index]), election_picture(elections[index], number, count, names)))
+
+    notes = []
+    if len(pictures) < len(elections):
+        notes.append(f"The {len(pictures):,} longest of {len(elections):,}; `confman-tui replay` shows the others.")
+    if hidden_votes := _hidden_votes_note([picture for _, picture in pictures]):
+        notes.append(hidden_votes)
+    return ElectionGallery(tuple(pictures), tuple(notes))
+
+
+def _indexes_to_picture(elections: Sequence[Election]) -> list[int]:
+    """Take the longest elections until a limit is reached, but at least one."""
+    chosen: list[int] = []
     events = 0
     for index in _longest_first(elections)[:MAX_PICTURES]:
         events += len(elections[index].events)
-        if shown and events > MAX_PICTURED_EVENTS:
+        if chosen and events > MAX_PICTURED_EVENTS:
             break
-        shown.append(index)
-    pictures = tuple(
-        (
-            start_time_text(elections[index]),
-            election_picture(elections[index], *number_and_count(elections, index), names),
-        )
-        for index in sorted(shown)
-    )
-    notes = []
-    if len(shown) < len(elections):
-        notes.append(f"The {len(shown):,} longest of {len(elections):,}; `confman-tui replay` shows the others.")
-    hidden_votes = [picture.hidden_votes for _, picture in pictures if picture.hidden_votes]
-    if hidden_votes:
-        most_common = max(hidden_votes, key=hidden_votes.count)
-        share = ""
-        if len(set(hidden_votes)) > 1 or any(picture.shows_votes for _, picture in pictures):
-            share = f" This applies to {hidden_votes.count(most_common)} of these elections."
-        notes.append(most_common + share)
-    return ElectionGallery(pictures, tuple(notes))
+        chosen.append(index)
+    return sorted(chosen)
+
+
+def _hidden_votes_note(pictures: Sequence[ElectionPicture]) -> str:
+    """Return the most common reason why votes are not shown, with its count unless it holds for all with a vote."""
+    reasons = [picture.hidden_votes for picture in pictures if picture.hidden_votes]
+    if not reasons:
+        return ""
+    most_common = max(reasons, key=reasons.count)
+    if len(set(reasons)) == 1 and not any(picture.shows_votes for picture in pictures):
+        return most_common
+    return f"{most_common} This applies to {reasons.count(most_common)} of these elections."
 
 
 def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> Section:
@@ -114,19 +136,44 @@ def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNam
 
 
 def rounds_section(rounds: Sequence[DrillRound], names: NodeNames, *, explained: bool) -> Section:
-    """Return a drill's rounds. If ``explained``, the brief table says what their elections share, and then what sets
-    the longest apart, in the order of the rounds."""
-    elections = {round_.number: round_.election for round_ in rounds if explained and round_.election is not None}
-    texts = shared_explanations(elections, names)
-    cost_s = {numbers: max(election_cost_s(elections[number]) for number in numbers) for numbers in texts}
-    longest = sorted(texts, key=lambda numbers: cost_s[numbers], reverse=True)[:_BRIEF_EXPLANATIONS]
-    shown = sorted(longest, key=lambda numbers: (len(numbers) < len(elections), numbers))
-    notes = [f"{_rounds_text(numbers, len(rounds))}: {texts[numbers]}" for numbers in shown]
-    # what explains the longest election never gives way
-    spare = list(takewhile(lambda numbers: cost_s[numbers] < cost_s[longest[0]], reversed(shown)))
-    brief = brief_rounds_table(rounds, names)
-    section = Section.main(rounds_table(rounds, names), replace(brief, notes=[*brief.notes, *notes]), may_be_cut=True)
-    return replace(section, spare_notes=len(spare))
+    """Return what a drill's result begins with: its rounds, each with a bar of its phases. If ``explained``, a brief
+    page, which has no events, explains the elections below them."""
+    table = brief_rounds_table(rounds, names)
+    explanations: list[str] = []
+    spare_notes = 0
+    if explained:
+        explanations, spare_notes = _explanations_of(rounds, names)
+    brief = replace(table, notes=[*table.notes, *explanations])
+    return Section(table, brief, "wide", may_be_cut=True, spare_notes=spare_notes, round_bars=round_bars(rounds))
+
+
+def round_details_section(rounds: Sequence[DrillRound], names: NodeNames) -> Section:
+    """Return all rounds with all their numbers, and the notes that `rounds_section` does not have."""
+    table = rounds_table(rounds, names)
+    said = brief_rounds_table(rounds, names).notes
+    notes = [note for note in table.notes if note not in said]
+    return Section(replace(table, title="Rounds in detail", notes=notes), place="wide")
+
+
+def _explanations_of(rounds: Sequence[DrillRound], names: NodeNames) -> tuple[list[str], int]:
+    """Return what the elections share, and then what sets the longest apart, in the order of the rounds. Also return
+    how many of the last notes may give way: all after the one that explains the longest election."""
+    elections = {round_.number: round_.election for round_ in rounds if round_.election is not None}
+    text_by_rounds = shared_explanations(elections, names)
+
+    def cost_s(numbers: tuple[int, ...]) -> float:
+        return max(election_cost_s(elections[number]) for number in numbers)
+
+    def shared_first(numbers: tuple[int, ...]) -> tuple[bool, tuple[int, ...]]:
+        return len(numbers) < len(elections), numbers
+
+    longest = sorted(text_by_rounds, key=cost_s, reverse=True)[:_BRIEF_EXPLANATIONS]
+    notes = []
+    spare_notes = 0
+    for numbers in sorted(longest, key=shared_first):
+        notes.append(f"{_rounds_text(numbers, len(rounds))}: {text_by_rounds[numbers]}")
+        spare_notes = spare_notes + 1 if cost_s(numbers) < cost_s(longest[0]) else 0
+    return notes, spare_notes
 
 
 def _text_of(election: Election, names: NodeNames) -> str:

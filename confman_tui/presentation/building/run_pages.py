@@ -16,7 +16,12 @@ from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import FindingStatus
 from confman_tui.measurement.bottleneck import REMEDIES
-from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
+from confman_tui.presentation.building.election_sections import (
+    elections_as_events,
+    elections_section,
+    round_details_section,
+    rounds_section,
+)
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
@@ -152,7 +157,11 @@ def drill_page(drill: DrillResult) -> ResultPage:
     # a brief page tells what happened by its rounds, unless a violation needs its place among the events
     is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
     happened = events_section(events)
-    sections = [rounds_section(drill.rounds, names, explained=not is_violated), *_drill_sections(drill, names)]
+    sections = [
+        rounds_section(drill.rounds, names, explained=not is_violated),
+        round_details_section(drill.rounds, names),
+        *_drill_sections(drill, names),
+    ]
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import cycle
 
 from markupsafe import Markup
 
+from confman_tui.elections.record.phases import ElectionPhase
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneState
 from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.graphs.of_election import ElectionPhaseKind, ElectionPicture, phase_text
+from confman_tui.presentation.graphs.round_bars import RoundBar, RoundBars
 from confman_tui.presentation.html import shapes
 from confman_tui.presentation.html.drawing import LEFT, RIGHT, WIDTH, SvgChart
 from confman_tui.presentation.html.palette import GRID_COLOUR, PHASES, ink_on
@@ -23,6 +25,8 @@ _LETTER_WIDTH = 7.0
 _MARK_WIDTH = 14.0
 _MAX_LABEL_LENGTH = 60
 _PHASE_BAR_WIDTH = 160
+_ROUND_BAR_WIDTH = 320
+_MIN_PHASE_WIDTH = 1.5
 
 _STATE_ROLES = {
     LaneState.LEADER: "state-leader",
@@ -71,14 +75,27 @@ def draw_election(picture: ElectionPicture) -> SvgChart:
 
 def draw_phase_bar(picture: ElectionPicture, full_bar_s: float) -> SvgChart:
     """Draw the phases as one small bar, whose whole width stands for ``full_bar_s``."""
-    scale = _PHASE_BAR_WIDTH / (full_bar_s or 1.0)
-    bars = []
-    for phase in picture.phases:
-        size = {"x": phase.start_s * scale, "width": phase.seconds * scale, "height": 10}
-        bars.append(tag("rect", tag("title", phase_text(phase)), fill=shapes.fill(_PHASE_ROLES[phase.kind]), **size))
+    bars = _phase_rectangles(picture.phases, _PHASE_BAR_WIDTH / (full_bar_s or 1.0), height=10)
     svg = tag("svg", *bars, class_="phases", width=_PHASE_BAR_WIDTH, height=10, aria_hidden="true")
     legend = tuple((shapes.sample(_PHASE_ROLES[phase.kind]), phase_text(phase)) for phase in picture.phases)
     return SvgChart("", "", legend, svg)
+
+
+def draw_round_bar(bar: RoundBar, bars: RoundBars) -> SvgChart:
+    """Draw one round's phases on the scale of all rounds. The legend is that of all rounds too."""
+    rectangles = _phase_rectangles(bar.phases, _ROUND_BAR_WIDTH / (bars.longest_s or 1.0), _BAR_HEIGHT)
+    svg = tag("svg", *rectangles, width=_ROUND_BAR_WIDTH + _MIN_PHASE_WIDTH * 2, height=_BAR_HEIGHT, aria_hidden="true")
+    legend = tuple((shapes.sample(_PHASE_ROLES[kind]), kind.value) for kind in bars.kinds)
+    return SvgChart("", "", legend, svg)
+
+
+def _phase_rectangles(phases: Sequence[ElectionPhase], width_per_s: float, height: float) -> Iterator[Markup]:
+    x = 0.0
+    for phase in phases:
+        width = max(phase.seconds * width_per_s, _MIN_PHASE_WIDTH)
+        fill = shapes.fill(_PHASE_ROLES[phase.kind])
+        yield tag("rect", tag("title", phase_text(phase)), fill=fill, x=x, width=width, height=height)
+        x += width
 
 
 def _time_axis(picture: ElectionPicture, height: float) -> Iterator[Markup]:

@@ -21,7 +21,7 @@ from confman_tui.presentation.first_line import first_line
 from confman_tui.presentation.graphs.change_bars import BAND_TITLE
 from confman_tui.presentation.html import change_bars
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
-from confman_tui.presentation.html.election_drawing import draw_election, draw_phase_bar
+from confman_tui.presentation.html.election_drawing import draw_election, draw_phase_bar, draw_round_bar
 from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.html.shapes import texture_definitions
 from confman_tui.presentation.page import ResultPage
@@ -61,6 +61,7 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             draw_evidence=evidence_chart,
             draw_election=draw_election,
             draw_phase_bar=draw_phase_bar,
+            draw_round_bar=draw_round_bar,
             change_bars=change_bars,
             band_title=BAND_TITLE,
             textures=texture_definitions(),

@@ -21,6 +21,7 @@ from confman_tui.presentation.page import (
     one_line,
 )
 from confman_tui.presentation.renderers.text_bars import TextBars
+from confman_tui.presentation.renderers.text_rounds import round_lines
 from confman_tui.presentation.tables.terminal import (
     MAX_TABLE_WIDTH,
     PLAIN,
@@ -266,6 +267,8 @@ def section_lines(section: Section, width: int) -> list[StyledLine]:
     if section.bars is not None:
         table = section.bars.numbers
         lines += _bar_lines(section.bars, width)
+    elif section.round_bars is not None:
+        lines += round_lines(table, section.round_bars, width)
     elif table.heading:
         lines += table.styled_lines(width)
     else:

@@ -11,6 +11,8 @@ from confman_tui.core.silence import MIN_DOWNTIME_S
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
 from confman_tui.elections.record.phases import won_s
 from confman_tui.elections.write_downtime import unproven_downtime
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.presentation.graphs.round_bars import round_label
 from confman_tui.presentation.tables.election_text import term_change_text
 from confman_tui.presentation.tables.phase_columns import (
     PHASE_TITLES,
@@ -34,9 +36,11 @@ from confman_tui.results.timeline.incident_text import stalled_writes_text
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 _BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
-_BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
+_BRIEF_ROUNDS = 8
+_BRIEF_TOTALS = ("median", "max", "total")
 _MISSED_TITLE = "writes missed"
 _NOTABLE_RECOVERY_S = 10.0
+_NOTABLE_RECOVERIES = 2
 _RECOVERY_NOTES = (
     "seconds after the node was brought back: it responded, followed the leader, caught up",
     "write throughput: its share of the earlier rate, while under 90 %; failed: writes during recovery",
@@ -45,21 +49,41 @@ _RECOVERY_NOTES = (
 
 def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) -> Table:
     """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
-    table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
+    if any(round_.rolling for round_ in rounds):
+        table = _rolling_restart_table(rounds, name_of)
+    else:
+        table = _election_table(rounds, name_of)
     if any(_needs_margin(round_) for round_ in rounds if round_.judged):
         table = _with_margins(table, rounds)
     table = _with_missed_writes(table, rounds)
-    notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
-    if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
-        precision = (
-            f"± {max(errors):.2f} s; " if any(downtimes(rounds)) else ""
-        ) + f"gaps under {MIN_DOWNTIME_S:g} s count as 0"
-        notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
-    if any(one.client_stall_s is not None for one in rounds):
-        notes.append("stall: longest time in seconds that one user went without a successful request")
-    tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
-    tones += ["plain"] * (len(table.rows) - len(tones))
+
+    notes: list[str] = []
+    for round_ in rounds:
+        notes += _round_notes(round_, name_of)
+    notes += table.notes
+    notes += _notes_on_columns(rounds)
+
+    tones = [_tone_of(round_) for round_ in rounds]
+    rows_of_statistics = len(table.rows) - len(rounds)
+    tones += ["plain"] * rows_of_statistics
     return replace(table, notes=notes, tones=tones)
+
+
+def _tone_of(round_: DrillRound) -> Tone:
+    if round_.no_return:
+        return "bad"
+    return "plain" if round_.judged else "warn"
+
+
+def _notes_on_columns(rounds: Sequence[DrillRound]) -> Iterator[str]:
+    margins_s = [round_metrics(round_)["uncertainty_s"] or 0.0 for round_ in rounds if round_.judged]
+    if margins_s:
+        precision = f"gaps under {MIN_DOWNTIME_S:g} s count as 0"
+        if any(downtimes(rounds)):
+            precision = f"± {max(margins_s):.2f} s; {precision}"
+        yield f"downtime: seconds in which no write was acknowledged ({precision})"
+    if any(round_.client_stall_s is not None for round_ in rounds):
+        yield "stall: longest time in seconds that one user went without a successful request"
 
 
 def _needs_margin(round_: DrillRound) -> bool:
@@ -87,30 +111,41 @@ def _with_missed_writes(table: Table, rounds: Sequence[DrillRound]) -> Table:
     if not any(missed):
         return table
     cells = [UNKNOWN_TEXT if writes is None else f"{writes:,.0f}" for writes in missed]
+    # the rows of statistics get an empty cell
     rows = [(*row, cell) for row, cell in zip_longest(table.rows, cells, fillvalue="")]
-    spare = (_MISSED_TITLE, *table.optional_columns)
-    return replace(table, heading=(*table.heading, _MISSED_TITLE), rows=rows, optional_columns=spare)
+    optional = (_MISSED_TITLE, *table.optional_columns)
+    return replace(table, heading=(*table.heading, _MISSED_TITLE), rows=rows, optional_columns=optional)
 
 
 def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     """Tabulate what clients saw in the worst rounds, with the median and max of all, and why a round does not count."""
     whole = rounds_table(rounds, name_of)
-    places = [place for place, title in enumerate(whole.heading) if title in _BRIEF_COLUMNS]
+    narrow = whole
+    for title in whole.heading:
+        if title not in _BRIEF_COLUMNS:
+            narrow = narrow.without_column(title)
+
+    # The table's first rows are the rounds, so a round and its row have the same index.
     worst_first = sorted(range(len(rounds)), key=lambda index: _severity(rounds[index]), reverse=True)
     shown = sorted(worst_first[:_BRIEF_ROUNDS])
-    totals = [row for row in whole.rows if row[0] in _BRIEF_TOTALS]
-    kept = [*(whole.rows[index] for index in shown), *totals]
-    heading, *rows = ([row[place] for place in places] for row in (whole.heading, *kept))
-    heading = [_TILE_NAMES.get(title, title) for title in heading]
+    totals = [row for row in narrow.rows if row[0] in _BRIEF_TOTALS]
+    rows = [narrow.rows[index] for index in shown] + totals
+    # If rows must go, the mildest rounds go first, and the totals last.
+    ranks = [worst_first.index(index) for index in shown] + [0] * len(totals)
+
+    notes: list[str] = []
+    for round_ in rounds:
+        notes += _round_problems(round_, name_of)
+    text_columns = [title for title in whole.heading[: whole.texts] if title in _BRIEF_COLUMNS]
     return replace(
         whole,
         title="Rounds, in seconds",
-        heading=heading,
+        heading=[_TILE_NAMES.get(title, title) for title in narrow.heading],
         rows=rows,
-        notes=[note for round_ in rounds for note in _round_problems(round_, name_of)],
-        texts=sum(place < whole.texts for place in places),
+        notes=notes,
+        texts=len(text_columns),
         tones=[whole.tones[index] for index in shown],
-        ranks=[*map(worst_first.index, shown), *[0] * len(totals)],
+        ranks=ranks,
         left_out=len(rounds) - len(shown),
     )
 
@@ -124,25 +159,31 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     notes = [PHASES_NOTE] if TOTAL_TITLE in columns else []
     for title, metric in {RATE_TITLE: "recover90_s", **_CLIENT_IMPACT_COLUMNS}.items():
         columns[title] = [round_metrics(round_)[metric] for round_ in rounds]
-    rows = [
-        (
-            _round_label(round_),
-            round_.fault.name if round_.fault else UNKNOWN_TEXT,
-            faulted_node_name(round_, name_of),
-            winner_name(round_, name_of),
-            *(two_decimals(column[index]) for column in columns.values()),
-            _term_change(round_),
-        )
-        for index, round_ in enumerate(rounds)
-    ]
-    if (checked := len(downtimes(rounds))) > 1:
+
+    rows = []
+    for index, round_ in enumerate(rounds):
+        fault = round_.fault.name if round_.fault else UNKNOWN_TEXT
+        names = (round_label(round_), fault, faulted_node_name(round_, name_of), winner_name(round_, name_of))
+        seconds = [two_decimals(column[index]) for column in columns.values()]
+        rows.append((*names, *seconds, _term_change(round_)))
+
+    checked_rounds = len(downtimes(rounds))
+    if checked_rounds > 1:
         spreads = [distribution(_checked_values(column, rounds)) for column in columns.values()]
-        for key in statistic_names_to_show(checked):
-            rows.append((key, "", "", "", *(two_decimals(spread[key]) for spread in spreads), ""))
-    heading = ("round", "fault", "node", "winner", *columns, "term")
-    spare = ("term", RATE_TITLE, "fault", *PHASE_TITLES, TOTAL_TITLE)
-    table = Table("Rounds", heading, rows, notes, 4, optional_columns=spare, long_columns=("node", "winner"))
-    return replace(table, summand_columns=PHASE_TITLES)
+        for statistic in statistic_names_to_show(checked_rounds):
+            seconds = [two_decimals(spread[statistic]) for spread in spreads]
+            rows.append((statistic, "", "", "", *seconds, ""))
+
+    return Table(
+        "Rounds",
+        ("round", "fault", "node", "winner", *columns, "term"),
+        rows,
+        notes,
+        texts=4,
+        optional_columns=("term", RATE_TITLE, "fault", *PHASE_TITLES, TOTAL_TITLE),
+        long_columns=("node", "winner"),
+        summand_columns=PHASE_TITLES,
+    )
 
 
 def _checked_values(column: Sequence[float | None], rounds: Sequence[DrillRound]) -> list[float]:
@@ -157,34 +198,42 @@ def winner_name(round_: DrillRound, name_of: NodeNames) -> str:
 def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     rows = []
     for round_ in rounds:
-        change = "none"
-        if (election := round_.election) is not None and not election.stalled:
-            change = "leader change" if election.may_be_transfer else "election"
-            change = "transfer" if election.has_logged_handover else change
-            change += f", term {_term_change(round_)}" if election.term_after is not None else ""
         rows.append(
             (
-                _round_label(round_),
+                round_label(round_),
                 faulted_node_name(round_, name_of),
                 _role_text(round_),
-                change,
+                _leader_change_text(round_),
                 winner_name(round_, name_of),
                 *_metric_cells(round_, _CLIENT_IMPACT_COLUMNS.values()),
                 two_decimals(round_.votes_s),
             )
         )
-    if gaps := downtimes(rounds):
-        rows.append(("total", "", "", "", "", two_decimals(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
+    if downtimes_s := downtimes(rounds):
+        rows.append(("total", "", "", "", "", two_decimals(rounded(sum(downtimes_s))), "", ""))
     note = "rejoined: seconds from the restart until the member had caught up and was a voter"
     return Table(
         "Rounds",
         ("round", "member", "role", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "rejoined"),
         rows,
         [note],
-        5,
+        texts=5,
         optional_columns=("role", "rejoined", "leader change"),
         long_columns=("member", "winner"),
     )
+
+
+def _leader_change_text(round_: DrillRound) -> str:
+    election = round_.election
+    if election is None or election.stalled:
+        return "none"
+    if election.has_logged_handover:
+        change = "transfer"
+    elif election.may_be_transfer:
+        change = "leader change"
+    else:
+        change = "election"
+    return change if election.term_after is None else f"{change}, term {_term_change(round_)}"
 
 
 def _role_text(round_: DrillRound) -> str:
@@ -193,10 +242,6 @@ def _role_text(round_: DrillRound) -> str:
     if round_.was_leader:
         return "leader"
     return "learner" if round_.return_s is not None and round_.votes_s is None else "follower"
-
-
-def _round_label(round_: DrillRound) -> str:
-    return f"{round_.number}{' ?' if not round_.judged else ''}"
 
 
 def faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: bool = False) -> str:
@@ -256,25 +301,32 @@ def _is_notable_recovery(round_: DrillRound) -> bool:
 
 def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, *, only_notable: bool = False) -> Table:
     """Tabulate the nodes' recoveries; with ``only_notable``, the first few that were slow or made writes fail."""
-    rows = []
-    for round_ in filter(_is_notable_recovery, rounds) if only_notable else rounds:
-        if round_.back is not None or round_.return_s is not None:
-            back = round_.back
-            steps = _metric_cells(round_, ("back_answers_s", "back_follows_s", "return_s"))
-            dip = UNKNOWN_TEXT if back is None or back.dip_s is None else "as before"
-            if back is not None and back.dip_s:
-                dip = f"{100 * (back.dip_share or 0.0):.0f} % for {back.dip_s:.2f} s"
-            rows.append(
-                (
-                    str(round_.number),
-                    faulted_node_name(round_, name_of, recovering=True),
-                    *steps,
-                    dip,
-                    count(back.writes_failed) if back else UNKNOWN_TEXT,
-                )
-            )
-    heading = ("round", "recovery of", "responded", "followed", "caught up", "write throughput", "failed")
-    notes = _RECOVERY_NOTES if rows and not only_notable else ()
-    optional = ("responded", "followed", "write throughput")
-    table = Table("Recovery", heading, rows, notes, 2, optional_columns=optional, long_columns=("recovery of",))
-    return table.first(2) if only_notable else table
+    recovered = [round_ for round_ in rounds if round_.back is not None or round_.return_s is not None]
+    if only_notable:
+        recovered = [round_ for round_ in recovered if _is_notable_recovery(round_)]
+    table = Table(
+        "Recovery",
+        ("round", "recovery of", "responded", "followed", "caught up", "write throughput", "failed"),
+        [_recovery_row(round_, name_of) for round_ in recovered],
+        _RECOVERY_NOTES if recovered and not only_notable else (),
+        texts=2,
+        optional_columns=("responded", "followed", "write throughput"),
+        long_columns=("recovery of",),
+    )
+    return table.first(_NOTABLE_RECOVERIES) if only_notable else table
+
+
+def _recovery_row(round_: DrillRound, name_of: NodeNames) -> tuple[str, ...]:
+    recovery = round_.back
+    node = faulted_node_name(round_, name_of, recovering=True)
+    steps = _metric_cells(round_, ("back_answers_s", "back_follows_s", "return_s"))
+    failed = UNKNOWN_TEXT if recovery is None else count(recovery.writes_failed)
+    return (str(round_.number), node, *steps, _dip_text(recovery), failed)
+
+
+def _dip_text(recovery: NodeRecovery | None) -> str:
+    if recovery is None or recovery.dip_s is None:
+        return UNKNOWN_TEXT
+    if not recovery.dip_s:
+        return "as before"
+    return f"{100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.2f} s"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, name_list, seconds, two_decimals
@@ -43,7 +43,8 @@ def term_change_text(election: Election, separator: str = " to ") -> str:
 def short_cause(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     """Return a short label for what caused the election and on which node, such as ``kill :6100``."""
     if election.fault is not None:
-        return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"
+        target = "all" if election.fault.power_cut else name_of(election.fault.node)
+        return f"{election.fault.kind} {target}"
     if election.is_restart:
         return "restart"
     leader = name_of(election.old_leader)
@@ -54,7 +55,7 @@ def short_cause(election: Election, name_of: NodeNames = NO_NAMES) -> str:
         return f"{election.cause}, {leader}" if is_named else f"{leader} lost"
     if (state := _LEADER_STATES.get(diagnosis.certain_cause)) is not None:
         return f"{leader} {state}"
-    return ", ".join(filter(None, (diagnosis.label, diagnosis.node and name_of(diagnosis.node))))
+    return f"{diagnosis.label}, {name_of(diagnosis.node)}" if diagnosis.node else diagnosis.label
 
 
 def start_time_text(election: Election) -> str:
@@ -69,29 +70,47 @@ def _downtime_cell(election: Election) -> str:
 
 def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     """Tabulate the elections' numbers. Their explanations are among a page's events."""
+    if not elections:
+        return NO_TABLE
     columns = phase_columns(elections)
     columns[RATE_TITLE] = [election.recover90_s for election in elections]
-    rows = [
-        (
-            start_time_text(election),
-            short_cause(election, name_of),
-            name_of(election.new_leader) + (" again" if election.leader_stayed else ""),
-            term_change_text(election, " → "),
-            *(two_decimals(column[index]) for column in columns.values()),
-            _downtime_cell(election),
-            two_decimals(election.own_stall_s),
-            UNKNOWN_TEXT if election.writes_missed is None else f"{election.writes_missed:,.0f}",
-        )
-        for index, election in enumerate(elections)
-    ]
+
+    rows = []
+    for index, election in enumerate(elections):
+        times = [two_decimals(column[index]) for column in columns.values()]
+        rows.append((*_text_cells(election, name_of), *times, *_client_cells(election)))
+
     notes = [PHASES_NOTE] if TOTAL_TITLE in columns else []
+    notes += _notes_on_starts(elections)
+    return Table(
+        "Elections",
+        ("at", "cause", "new leader", "term", *columns, "write downtime", "client stall", "writes missed"),
+        rows,
+        notes,
+        texts=4,
+        optional_columns=("writes missed", "at", RATE_TITLE, "term", *PHASE_TITLES, TOTAL_TITLE),
+        summand_columns=PHASE_TITLES,
+    )
+
+
+def _text_cells(election: Election, name_of: NodeNames) -> tuple[str, ...]:
+    new_leader = name_of(election.new_leader)
+    if election.leader_stayed:
+        new_leader += " again"
+    return start_time_text(election), short_cause(election, name_of), new_leader, term_change_text(election, " → ")
+
+
+def _client_cells(election: Election) -> tuple[str, ...]:
+    missed = UNKNOWN_TEXT if election.writes_missed is None else f"{election.writes_missed:,.0f}"
+    return _downtime_cell(election), two_decimals(election.own_stall_s), missed
+
+
+def _notes_on_starts(elections: Sequence[Election]) -> Iterator[str]:
+    """Say from when the times count, where that is not a fault."""
     if any(election.fault is None for election in elections):
-        notes.append("Without a fault, times count from when the old leader was last seen healthy.")
+        yield "Without a fault, times count from when the old leader was last seen healthy."
     if any(election.writes_from_poll for election in elections):
-        notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
-    if earlier := [seconds(-start_s) for election in elections if (start_s := downtime_start_s(election) or 0.0) < 0]:
-        notes.append(f"Write downtime that is longer than its election had begun before it, by {name_list(earlier)}.")
-    heading = ("at", "cause", "new leader", "term", *columns, "write downtime", "client stall", "writes missed")
-    spare = ("writes missed", "at", RATE_TITLE, "term", *PHASE_TITLES, TOTAL_TITLE)
-    table = Table("Elections", heading, rows, notes, texts=4, optional_columns=spare, summand_columns=PHASE_TITLES)
-    return table if rows else NO_TABLE
+        yield "Without writes in flight, write downtime counts from the last healthy poll."
+    starts_s = [downtime_start_s(election) or 0.0 for election in elections]
+    if earlier := [seconds(-start_s) for start_s in starts_s if start_s < 0]:
+        yield f"Write downtime that is longer than its election had begun before it, by {name_list(earlier)}."

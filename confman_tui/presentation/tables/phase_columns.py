@@ -24,18 +24,31 @@ def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float 
     then their sum. Detection and voting share a column unless every election tells them apart."""
     rows = [_seconds_by_phase(election) for election in elections]
     if any(ElectionPhaseKind.ELECTION in row for row in rows):
-        for row in rows:
-            detection_s = row.pop(ElectionPhaseKind.DETECTION, 0.0)
-            if ElectionPhaseKind.VOTING in row:
-                row[ElectionPhaseKind.ELECTION] = detection_s + row.pop(ElectionPhaseKind.VOTING)
-    kinds = [kind for kind in ElectionPhaseKind if any(kind in row for row in rows)]
-    columns = {kind.value: [row.get(kind) for row in rows] for kind in kinds}
-    if ElectionPhaseKind.FIRST_WRITE in kinds:
-        columns[TOTAL_TITLE] = [
-            None if election is None else times_of(election).first_write_s for election in elections
-        ]
+        rows = [_with_detection_and_voting_joined(row) for row in rows]
+
+    columns: dict[str, list[float | None]] = {}
+    for kind in ElectionPhaseKind:
+        if any(kind in row for row in rows):
+            columns[kind.value] = [row.get(kind) for row in rows]
+    if ElectionPhaseKind.FIRST_WRITE.value in columns:
+        columns[TOTAL_TITLE] = [_first_write_s(election) for election in elections]
     return columns
 
 
 def _seconds_by_phase(election: Election | None) -> dict[ElectionPhaseKind, float]:
-    return {} if election is None else {phase.kind: phase.seconds for phase in phases_of(election)}
+    if election is None:
+        return {}
+    return {phase.kind: phase.seconds for phase in phases_of(election)}
+
+
+def _with_detection_and_voting_joined(row: dict[ElectionPhaseKind, float]) -> dict[ElectionPhaseKind, float]:
+    """An election that never got beyond its detection has nothing for the shared column."""
+    joined = dict(row)
+    detection_s = joined.pop(ElectionPhaseKind.DETECTION, 0.0)
+    if ElectionPhaseKind.VOTING in joined:
+        joined[ElectionPhaseKind.ELECTION] = detection_s + joined.pop(ElectionPhaseKind.VOTING)
+    return joined
+
+
+def _first_write_s(election: Election | None) -> float | None:
+    return None if election is None else times_of(election).first_write_s

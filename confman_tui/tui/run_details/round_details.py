@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import partial
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.presentation.graphs.of_rounds import round_graphs
+from confman_tui.presentation.graphs.round_bars import round_bars
+from confman_tui.presentation.page import Section
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.model import DrillRound
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.screens.result_dialog import text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.steps import ListedStep
@@ -29,9 +29,9 @@ class RoundDetailsDialog(ResultWithElections):
         round_ = self._round
         elections = [] if round_.election is None else [round_.election]
         self.offer_elections(elections)
-        bars = [(str(round_.number), election) for election in elections if round_.judged]
         table = rounds_table([round_], self._names)
         without_total = replace(table, title="", rows=table.rows[:1], tones=table.tones[:1])
         self.write("verdict", text_block((self._step.summary, self._step.tone)))
-        self.write("rounds", without_total, recovery_table([round_], self._names), partial(bars_on_common_scale, bars))
+        with_bar = Section(without_total, round_bars=round_bars([round_]))
+        self.write("rounds", with_bar, recovery_table([round_], self._names))
         self.draw(round_graphs([round_]))

@@ -161,8 +161,13 @@ def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> 
             shown += text.paragraph(sentence, width, hang="  ")
 
         if with_tiles:
+            groups = []
+            for section in numbers:
+                if section.round_bars is None:
+                    groups.append(text.section_lines(section.beside_tiles(), width))
+                else:
+                    shown += [[], *text.section_lines(section, width)]
             shown += text.tile_lines(page.head, width)
-            groups = [text.section_lines(section.beside_tiles(), width) for section in numbers]
         else:
             groups = [text.section_lines(section, width) for section in numbers] or [[]]
             groups[0] += text.fact_lines(page.head, width)

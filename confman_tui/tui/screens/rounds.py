@@ -1,20 +1,19 @@
-"""The result dialog of an election drill: its rounds as a table and as small graphs, and the verdict."""
+"""The result dialog of an election drill: the verdict, a bar for each round, and then the details."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import partial
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
+from confman_tui.presentation.building.election_sections import round_details_section, rounds_section
 from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
-from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
+from confman_tui.presentation.tables.drill_table import recovery_table
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import closing_blocks, head_block, sections_in
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
@@ -28,7 +27,7 @@ MAX_ROUND_GRAPHS = 10
 
 class RoundsDialog(ResultWithElections):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("v", "dismiss_dialog", "Close", show=False, id="rounds")]
-    PLACES = ("verdict", "rounds", "graphs", "rest")
+    PLACES = ("verdict", "graphs", "rest")
 
     def __init__(self, state: UiState, renderer: ChartRenderer) -> None:
         super().__init__(renderer, "election drill")
@@ -60,18 +59,16 @@ class RoundsDialog(ResultWithElections):
         elif faults := dict.fromkeys(round_.fault.name for round_ in done if round_.fault):
             # a narrow table drops its column of faults
             self.query_one(Box).border_title = f"election drill · {', '.join(faults)}"
-        conclusive = [(str(round_.number), round_.election) for round_ in done if round_.judged and round_.election]
         self.offer_elections([round_.election for round_ in done if round_.election])
-        bars = partial(bars_on_common_scale, conclusive)
         if state.drill_ended is None:
-            self.write("verdict", self._verdict_so_far)
-            self.write("rounds", rounds_table(done, names), recovery_table(done, names), bars)
-            self.write("rest")
+            rounds = rounds_section(done, names, explained=False)
+            self.write("verdict", self._verdict_so_far, rounds, recovery_table(done, names))
+            self.write("rest", round_details_section(done, names))
         else:
             load = state.drill_ended.load
             named_load = load and replace(load, node_names=load.node_names or state.known_names.by_url)
             page = self.as_shown(drill_page(replace(state.drill_ended, load=named_load)))
-            self.write("verdict", head_block(page))
-            self.write("rounds", *sections_in(page, "wide"), bars)
-            self.write("rest", *sections_in(page, "column"), *closing_blocks(page))
+            rounds, *tables = sections_in(page, "wide")
+            self.write("verdict", head_block(page, rounds))
+            self.write("rest", *tables, *sections_in(page, "column"), *closing_blocks(page))
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

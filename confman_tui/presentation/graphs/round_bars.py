@@ -1,0 +1,71 @@
+"""A bar of its election's three phases for each round of a drill, as plain values."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+import msgspec
+
+from confman_tui.elections.record.phases import ElectionPhase, ElectionPhaseKind, phases_of
+from confman_tui.results.model import DrillRound
+
+THREE_PHASES = (ElectionPhaseKind.DETECTION, ElectionPhaseKind.VOTING, ElectionPhaseKind.FIRST_WRITE)
+UNKNOWN_PHASE = "?"
+
+
+class RoundBar(msgspec.Struct, frozen=True):
+    phases: tuple[ElectionPhase, ...]
+    """Only those that were observed."""
+    remark: str = ""
+    """Follows the bar, or takes its place, if a phase is missing: such as ``takeover unknown``."""
+
+    @property
+    def seconds_text(self) -> str:
+        """Such as ``1.74 + 0.01 + 0.07``, or ``? + ? + 0.07`` if nothing showed where the detection ended."""
+        if not self.phases:
+            return ""
+        text_by_kind = {phase.kind: f"{phase.seconds:.2f}" for phase in self.phases}
+        return " + ".join(text_by_kind.get(kind, UNKNOWN_PHASE) for kind in THREE_PHASES)
+
+
+class RoundBars(msgspec.Struct, frozen=True):
+    by_label: Mapping[str, RoundBar]
+    """By the first cell of the round's row, so that a table may leave rows out."""
+
+    @property
+    def longest_s(self) -> float:
+        """The length of a full bar."""
+        return max((bar.phases[-1].end_s for bar in self.by_label.values() if bar.phases), default=0.0)
+
+    @property
+    def kinds(self) -> list[ElectionPhaseKind]:
+        drawn = set()
+        for bar in self.by_label.values():
+            drawn.update(phase.kind for phase in bar.phases)
+        return [kind for kind in ElectionPhaseKind if kind in drawn]
+
+
+def round_label(round_: DrillRound) -> str:
+    return str(round_.number) if round_.judged else f"{round_.number} ?"
+
+
+def round_bars(rounds: Sequence[DrillRound]) -> RoundBars:
+    return RoundBars({round_label(round_): _bar_of(round_) for round_ in rounds})
+
+
+def _bar_of(round_: DrillRound) -> RoundBar:
+    election = round_.election
+    if not round_.judged:
+        return RoundBar((), "unknown")
+    if election is None:  # as for a follower in a rolling restart
+        return RoundBar(())
+    if election.stalled:
+        return RoundBar((), "no election")
+    phases = phases_of(election)
+    if not phases:
+        return RoundBar((), "unknown")
+    if phases[-1].kind is ElectionPhaseKind.DETECTION:
+        return RoundBar(phases, "the rest unknown")
+    if phases[-1].kind is not ElectionPhaseKind.FIRST_WRITE:
+        return RoundBar(phases, f"{ElectionPhaseKind.FIRST_WRITE} unknown")
+    return RoundBar(phases)

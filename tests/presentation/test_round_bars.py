@@ -1,0 +1,60 @@
+"""A drill's result begins with its rounds, each a bar of the phases that were observed."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.clients.shown_names import NO_NAMES
+from confman_tui.presentation.building.election_sections import rounds_section
+from confman_tui.presentation.renderers.plain_text import section_lines
+from confman_tui.results.model import DrillRound
+from tests.support.pictured_elections import OLD, WINNER, event, plain_election
+
+WHOLE = plain_election()
+WITHOUT_DETECTION = plain_election(events=(event(0.0, OLD, "fault", "fault", reason="kill"), event(0.7, WINNER, "win")))
+WITHOUT_WRITE = plain_election(first_write_s=None, without_writes_s=None)
+
+
+def rounds_of(*elections):
+    return [DrillRound(number, len(elections), one.fault, True, "", one) for number, one in enumerate(elections, 1)]
+
+
+def lines_of(rounds, width):
+    lines = section_lines(rounds_section(rounds, NO_NAMES, explained=False), width)
+    return ["".join(part for part, _ in line) for line in lines]
+
+
+def bar_line(lines, label):
+    return [line for line in lines if line.startswith(f"{label} ")][-1]
+
+
+def test_each_round_has_its_three_phases_on_one_scale():
+    shorter = plain_election(first_write_s=1.41, serving_s=1.4)
+    lines = lines_of(rounds_of(plain_election(first_write_s=2.8), shorter), 120)
+    first = bar_line(lines, 1)
+    second = bar_line(lines, 2)
+    assert first.endswith("1.20 + 0.20 + 1.40")
+    assert first.count("█") == pytest.approx(first.count("░") + first.count("▓"), abs=1)
+    assert second.count("░") == pytest.approx(first.count("░"), abs=1)
+    assert second.count("█") == 1, "10 ms are seen too"
+    assert "░ detection  ▓ voting  █ takeover" in lines
+
+
+def test_what_was_not_observed_is_unknown():
+    rounds = rounds_of(WITHOUT_DETECTION, WITHOUT_WRITE, WHOLE)
+    rounds[2] = replace(rounds[2], judged=False, reason="stopped")
+    wide = lines_of(rounds, 140)
+    assert bar_line(wide, 1).endswith("? + ? + 0.75")
+    assert not {"░", "▓"} & set(bar_line(wide, 1))
+    assert bar_line(wide, 2).endswith("1.20 + 0.20 + ?")
+    assert "█" not in bar_line(wide, 2)
+    assert bar_line(wide, 3).endswith(" unknown")
+    assert bar_line(lines_of(rounds, 40), 2).endswith("▓ takeover unknown")
+
+
+@pytest.mark.parametrize("width", [40, 60, 80, 100, 200])
+def test_the_bars_fit_any_width(width):
+    lines = lines_of(rounds_of(WHOLE, WITHOUT_DETECTION, WITHOUT_WRITE), width)
+    with_bars = [line for line in lines if line[0].isdigit() and {"░", "▒"} & set(line)]
+    assert len(with_bars) == 3
+    assert max(map(len, with_bars)) <= width
