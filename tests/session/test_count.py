@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.presentation.building.run_pages import series_page
 from confman_tui.session.events import SeriesEnded
 from confman_tui.storage.files.summary import read_summary
 from confman_tui.storage.runs.manifest_file import read_manifest
@@ -73,6 +74,7 @@ async def test_each_step_and_repeat_of_a_series_sends_the_count():
     (series,) = [event.series for event in ended.recorded.of(SeriesEnded)]
     assert [run.outcome.requests for step in series.results for run in step.parts] == [10] * 4
     assert len(log) == 40
+    assert "each step had a count of 10" in series_page(series).caveats
 
 
 @pytest.mark.parametrize(("second_count", "is_compared"), [(60, True), (70, False)])

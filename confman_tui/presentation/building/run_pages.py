@@ -287,8 +287,16 @@ def _affected_trials_texts(capacity: Capacity) -> dict[Bottleneck, str]:
     }
 
 
+def _step_length_caveats(series: RunSeries) -> list[str]:
+    count = series.results[0].count if series.results else None
+    if count is not None:
+        limit = f", and a limit of {series.step_s:g} s" if series.step_s else ""
+        return [f"each step had a count of {count:,}{limit}"]
+    return [f"each step lasted {series.step_s:g} s"] if series.step_s else []
+
+
 def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult]]) -> list[str]:
-    caveats = [f"each step lasted {series.step_s:g} s"]
+    caveats = _step_length_caveats(series)
     if series.kind is SeriesKind.ENTRIES:
         caveats.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
     return caveats + [f"{where}: {text}" for where, result in steps if (text := node_timings_note(result))]
