@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 
 from confman_tui.ab.answer import UNDECIDED, is_in_answer
 from confman_tui.ab.model import Experiment, ExperimentSample
@@ -36,21 +37,26 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
     """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
     experiment = result.experiment
     reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
-    remarks = list(_remarks_with_examples(reasons, experiment))
+    warnings = list(_remarks_with_examples(reasons, experiment))
+    notes = [Remark("experiment", "note", text) for text in result.notes()]
+    intro = (result.sensitivity, result.beside, *result.identity_lines())
+
     comparisons = with_histograms or result.comparisons
     sections = [metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
+    sections.append(Section(_samples_table(result), place="wide"))
     is_tested = any(comparison.is_tested for comparison in comparisons)
-    legend = Table("", (), (), [LEGEND] if is_tested else [])
+    sections.append(Section.main(Table("", (), (), notes=[LEGEND] if is_tested else [])))
+
     failed_samples = _first_failed_samples(experiment)
     return ResultPage(
         one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
-        _experiment_headline(result, has_warnings=bool(remarks)),
-        intro=tuple(filter(None, (result.sensitivity, result.beside, *result.identity_lines()))),
-        **remark_fields([*remarks, *(Remark("experiment", "note", text) for text in result.notes())]),
+        _experiment_headline(result, has_warnings=bool(warnings)),
+        intro=tuple(text for text in intro if text),
+        **remark_fields(warnings + notes),
         repeat_commands=tuple(dict.fromkeys(shell_line(sample.reproduce) for sample in failed_samples)),
-        repeat_notes=repeat_notes(need for sample in failed_samples for need in sample.reproduce_needs),
+        repeat_notes=repeat_notes(chain.from_iterable(sample.reproduce_needs for sample in failed_samples)),
         repeat_title="To repeat a sample that failed",
-        sections=(*sections, Section(_samples_table(result), place="wide"), Section.main(legend)),
+        sections=tuple(sections),
         id=one_line(experiment.run_id, 120),
         test_cases=_experiment_cases(result),
         properties=(("answer", result.answer),),
@@ -59,7 +65,7 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
 
 def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experiment) -> Iterator[Remark]:
     """Yield a remark for each reason; the first on each kind of violation has the example of its first sample."""
-    findings = [finding for sample in experiment.samples for finding in sample.findings]
+    findings = list(chain.from_iterable(sample.findings for sample in experiment.samples))
     shown_kinds = set()
     for reason in reasons:
         (remark,) = remarks_of([reason], (), RemarkContext())
@@ -82,10 +88,14 @@ def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Hea
         tone = "warn"
     badge = Badge(GLYPH_BY_TONE[tone], verdict_text(decision), tone, doubt_text(decision, result.verdict))
     changes = words.main_change_texts(result.comparisons, partial(is_in_answer, result.experiment))
-    if failures := words.more_failures_text(result.comparisons):
-        changes.insert(0, failures)
-    # a side that failed has no speed worth comparing
-    return _headline(badge, [*(() if decision.failure else changes), pairs_text(result.experiment)])
+    failures = words.more_failures_text(result.comparisons)
+    clauses = []
+    if not decision.failure:  # a side that failed has no speed worth comparing
+        if failures:
+            clauses.append(failures)
+        clauses += changes
+    clauses.append(pairs_text(result.experiment))
+    return _headline(badge, clauses)
 
 
 def _first_failed_samples(experiment: Experiment) -> list[ExperimentSample]:
@@ -104,9 +114,21 @@ def _samples_table(result: ExperimentResult) -> Table:
         verdict = verdict_from_reasons(sample.reasons)
         runs = " ".join(measurement.run_id for measurement in sample.measurements)
         rows.append((str(sample.pair), sample.side, runs, str(verdict) if sample.finished else "not finished"))
-        tones.append("bad" if verdict.exit_code else "warn" if verdict.reasons or not sample.finished else "plain")
-    title = "Samples, in the order in which they ran"
-    return Table(title, ("pair", "side", "run", "verdict"), rows, (), 4, tones, ("run",), long_columns=("verdict",))
+        if verdict.exit_code:
+            tones.append("bad")
+        elif verdict.reasons or not sample.finished:
+            tones.append("warn")
+        else:
+            tones.append("plain")
+    return Table(
+        "Samples, in the order in which they ran",
+        ("pair", "side", "run", "verdict"),
+        rows,
+        texts=4,
+        tones=tones,
+        optional_columns=("run",),
+        long_columns=("verdict",),
+    )
 
 
 def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:

@@ -6,6 +6,7 @@ import json
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import Any
 
 import msgspec
@@ -69,34 +70,41 @@ _TONES = {state.value: tone for state, tone in TONE_BY_STATE.items()}
 def list_runs(store: RunStore, settings: Settings) -> str:
     runs = store.runs(settings.scenario_names, settings.since, settings.label)
     if settings.json:
-        document: dict[str, Any] = {"runs": [msgspec.to_builtins(one) for one in runs]}
+        document: dict[str, Any] = {"runs": [msgspec.to_builtins(run) for run in runs]}
         if store.problems:
             document["problems"] = list(store.problems)
         return json.dumps(document, indent=2)
     if not runs:
-        chosen = settings.scenario_names or settings.label is not None or settings.since is not None
-        lines = [f"no runs in {store.output_dir} fit" if chosen else f"no runs are saved in {store.output_dir}"]
+        has_filter = settings.scenario_names or settings.label is not None or settings.since is not None
+        lines = [f"no runs in {store.output_dir} fit" if has_filter else f"no runs are saved in {store.output_dir}"]
     else:
         lines = _run_list_lines(runs)
     return "\n".join([*lines, *(one_line(problem, 300) for problem in store.problems)])
 
 
 def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
-    folded = collapsed_steps(runs)
-    hidden = {step.id for steps in folded.values() for step in steps}
-    suites = {run.id: suite for suite in suites_among(runs) if len(suite.last_repeats) > 1 for run in suite.runs}
-    sources = shared_p50_sources(suites.values())
+    """Tabulate the runs. A suite's runs are indented below it, and the steps of a series are only counted."""
+    steps_by_series = collapsed_steps(runs)
+    step_ids = {step.id for step in chain.from_iterable(steps_by_series.values())}
+    suite_by_run = {}
+    for suite in suites_among(runs):
+        if len(suite.last_repeats) > 1:
+            suite_by_run |= {run.id: suite for run in suite.runs}
+    p50_legend = shared_p50_sources(suite_by_run.values())
+
     rows = []
     for run in runs:
-        if (suite := suites.get(run.id)) is not None:
-            rows += _suite_rows(suite, short=bool(sources)) if run.id == suite.runs[-1].id else []
-        elif run.id not in hidden:
-            steps = step_count_text(run, len(folded[run.id])) if run.id in folded else ""
+        if run.id in suite_by_run:
+            suite = suite_by_run[run.id]
+            if run.id == suite.runs[-1].id:  # the whole suite is listed in the place of its latest run
+                rows += _suite_rows(suite, short=bool(p50_legend))
+        elif run.id not in step_ids:
+            steps = step_count_text(run, len(steps_by_series[run.id])) if run.id in steps_by_series else ""
             rows.append(_row_of(run, _origin_cells(run), steps))
     lines = run_table_lines("run", rows)
-    if sources:
-        lines.append(f"a suite's p50: {sources}")
-    if folded:
+    if p50_legend:
+        lines.append(f"a suite's p50: {p50_legend}")
+    if steps_by_series:
         lines.append(f"`{PROGRAM} runs show ID` lists the steps or trials of a row")
     return lines
 
@@ -133,7 +141,7 @@ def _suite_rows(suite: Suite, *, short: bool) -> list[RunCells]:
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
     """Format the steps of a series, or the trials of a capacity search, as a table with one row each."""
-    rows = [_row_of(one, {"at": step_setting_text(one, series)}) for one in steps]
+    rows = [_row_of(step, {"at": step_setting_text(step, series)}) for step in steps]
     return "\n".join(run_table_lines(step_noun(series), rows))
 
 
@@ -150,11 +158,12 @@ def _origin_cells(run: Manifest) -> dict[str, str]:
 
 def metric_text(run: Manifest, title: str) -> str:
     """Return the run's value in this column of `METRIC_COLUMNS`."""
-    field, written = METRIC_COLUMNS[title]
+    field, formatter = METRIC_COLUMNS[title]
     value = getattr(run.metrics, field)
-    if written is seconds and value:
+    is_downtime = formatter is seconds
+    if is_downtime and value:
         return format_number(duration(value, unfinished=run.metrics.downtime_unfinished))
-    return written(value)
+    return formatter(value)
 
 
 def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
@@ -179,18 +188,17 @@ def _short_state_text(run: Manifest) -> str:
 
 
 def run_state_text(run: Manifest) -> str:
+    """Return the run's verdict with its main reason or, for an experiment or a hunt that did not fail, its answer."""
     metrics = run.listed_metrics
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
-    if run.complete and run.kind.starts_own_clusters and metrics.state != State.FAILED:
-        return "; ".join(map(metrics.label, dict.fromkeys((metrics.verdict, *metrics.reasons))))
-    if run.complete:
-        return (
-            ": ".join(map(metrics.label, [metrics.state, *metrics.reasons[:1]]))
-            or metrics.label(metrics.verdict)
-            or "-"
-        )
-    return "in progress" if is_in_progress(run) else "aborted"
+    if not run.complete:
+        return "in progress" if is_in_progress(run) else "aborted"
+    if run.kind.starts_own_clusters and metrics.state != State.FAILED:
+        answer_and_reasons = dict.fromkeys((metrics.verdict, *metrics.reasons))
+        return "; ".join(metrics.label(text) for text in answer_and_reasons)
+    state_and_reason = [metrics.state, *metrics.reasons[:1]]
+    return ": ".join(metrics.label(text) for text in state_and_reason) or metrics.label(metrics.verdict) or "-"
 
 
 def run_details_text(run: StoredRun, *, verbose: bool = False) -> str:
@@ -252,7 +260,8 @@ def run_details_json(run: StoredRun) -> str:
         document["drill"] = run.document("drill.json")
         document["experiment"] = run.document("experiment.json")
         document["hunt"] = run.document("hunt.json")
-        if (drill := run.drill()) is not None:
+        drill = run.drill()
+        if drill is not None:
             document["drill"] = with_election_records(document["drill"], early.in_drill(drill))
         if result is None and (run.manifest.kind is RunKind.WATCH or not run.manifest.complete):
             document |= _recorded_incidents_document(run)
@@ -269,15 +278,18 @@ def _recorded_incidents_document(run: StoredRun) -> dict[str, Any]:
     end = run.manifest.ended or (timeline.watched.view.at if timeline.watched.view else run.manifest.started)
     outages = timeline.outages(run.manifest.started, end)
     diagnosed = (opened.early_elections.with_diagnosis(outage, timeline.elections) for outage in outages)
-    return {
+    document: dict[str, Any] = {
         "elections": [election_document(election, names=names) for election in timeline.elections],
         "open_election": timeline.open_election and election_document(timeline.open_election, names),
         "outages": [outage_document(outage, names) for outage in diagnosed],
-        **({"problems": list(opened.problems)} if opened.problems else {}),
     }
+    if opened.problems:
+        document["problems"] = list(opened.problems)
+    return document
 
 
 def run_details_table(run: StoredRun) -> Table:
+    """Tabulate how the run was made. A row whose value is false or empty is left out."""
     manifest = run.manifest
     watch = manifest.watch
     has_ended = manifest.duration_s is not None and manifest.ended is not None

@@ -82,35 +82,45 @@ class HuntResult:
 
     @cached_property
     def verdict(self) -> Verdict:
-        troubles = list(map(Finding.of_saved_reason, self.hunt.troubles))
+        troubles = [Finding.of_saved_reason(reason) for reason in self.hunt.troubles]
         if self.violation is None:
             return verdict_of_reasons(reasons_of([*troubles, *self._findings_on_the_search()]))
-        # Whatever ends the hunt, the violation was seen.
-        troubles = [
-            trouble.as_warning() if trouble.exit_code == EXIT_INCONCLUSIVE else trouble
-            for trouble in troubles
-            if trouble.exit_code != EXIT_INTERRUPTED
-        ]
+
+        # Whatever ended the hunt, the violation was seen. So the hunt is neither interrupted nor inconclusive.
+        findings = [self.violation.finding]
+        for trouble in troubles:
+            if trouble.exit_code == EXIT_INCONCLUSIVE:
+                findings.append(trouble.as_warning())
+            elif trouble.exit_code != EXIT_INTERRUPTED:
+                findings.append(trouble)
         if self.hunt.keep_going:
-            troubles += self._findings_on_the_search()
-        return verdict_of_reasons(reasons_of([self.violation.finding, *troubles]))
+            findings += self._findings_on_the_search()
+        return verdict_of_reasons(reasons_of(findings))
 
     def _findings_on_the_search(self) -> Iterator[Finding]:
+        """Yield what the search has not covered: everything, some operations, or some patterns."""
         hunt = self.hunt
         if not self.counted_trials:
             latest = hunt.trials[-1].why_not_counted if hunt.trials else None
             yield Finding.of_statement(EXIT_INCONCLUSIVE, NoTrialCounted(trials=len(hunt.trials), why=latest))
             return
         checked = self.checked_operations
-        if checked and (unchecked := sorted(set(hunt.operations) - set(checked))):
-            yield Finding.of_statement(EXIT_OK, OperationsNotChecked(subject=", ".join(unchecked)))
-        names_by_reason: dict[str, list[str]] = {}
-        for name in self.patterns_without_trial:
-            reasons = [trial.why_not_counted or _CRASHED_AT_START for trial in hunt.trials if trial.pattern == name]
-            unbegun = HUNT_WAS_STOPPED if hunt.was_stopped else "the hunt ended first"
-            names_by_reason.setdefault(reasons[-1] if reasons else unbegun, []).append(name)
+        if checked:
+            unchecked = sorted(set(hunt.operations) - set(checked))
+            if unchecked:
+                yield Finding.of_statement(EXIT_OK, OperationsNotChecked(subject=", ".join(unchecked)))
+
+        patterns_by_reason: dict[str, list[str]] = {}
+        for pattern in self.patterns_without_trial:
+            patterns_by_reason.setdefault(self._why_no_trial_counts(pattern), []).append(pattern)
         for left_out in hunt.left_out:
             if not left_out.is_by_request:
-                names_by_reason.setdefault(left_out.why, []).extend(left_out.patterns)
-        for why, names in names_by_reason.items():
-            yield Finding.of_statement(EXIT_OK, PatternsNotTried(subject=", ".join(names), why=why))
+                patterns_by_reason.setdefault(left_out.why, []).extend(left_out.patterns)
+        for why, patterns in patterns_by_reason.items():
+            yield Finding.of_statement(EXIT_OK, PatternsNotTried(subject=", ".join(patterns), why=why))
+
+    def _why_no_trial_counts(self, pattern: str) -> str:
+        trials = [trial for trial in self.hunt.trials if trial.pattern == pattern]
+        if trials:
+            return trials[-1].why_not_counted or _CRASHED_AT_START
+        return HUNT_WAS_STOPPED if self.hunt.was_stopped else "the hunt ended first"

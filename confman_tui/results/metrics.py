@@ -101,21 +101,35 @@ def _latency_of(kind: str, percentile: Percentile, result: ScenarioResult) -> fl
 
 def _latency_metrics(kind: str = "") -> tuple[RunMetric, ...]:
     """Return the percentiles of all requests, or of the ``reads`` or ``writes`` of a mixed run."""
-    return tuple(
-        RunMetric(
-            f"{kind}_{one.field}" if kind else one.field,
-            f"{kind} {one.label}".strip(),
-            Unit.MICROSECONDS,
-            partial(_latency_of, kind, one) if kind else attrgetter(f"outcome.{one.field}"),
-            min_change=MIN_CHANGE if one.label == "p50" else MIN_TAIL_CHANGE,
-            is_secondary=one.label not in ("p50", "p99"),
-            percentile=None if kind else one,
-            per_repeat=not kind and one.label in ("p50", "p95", "p99", "max"),
-            listed_as=one.field if not kind and one.label in ("p50", "p99") else "",
-        )
-        for one in PERCENTILES
-        if one.label != "p99.99"
-    )
+    metrics = []
+    for percentile in PERCENTILES:
+        if percentile.label == "p99.99":
+            continue
+        is_main = percentile.label in ("p50", "p99")
+        min_change = MIN_CHANGE if percentile.label == "p50" else MIN_TAIL_CHANGE
+        if kind:
+            metric = RunMetric(
+                f"{kind}_{percentile.field}",
+                f"{kind} {percentile.label}",
+                Unit.MICROSECONDS,
+                partial(_latency_of, kind, percentile),
+                min_change=min_change,
+                is_secondary=not is_main,
+            )
+        else:
+            metric = RunMetric(
+                percentile.field,
+                percentile.label,
+                Unit.MICROSECONDS,
+                attrgetter(f"outcome.{percentile.field}"),
+                min_change=min_change,
+                is_secondary=not is_main,
+                percentile=percentile,
+                per_repeat=percentile.label in ("p50", "p95", "p99", "max"),
+                listed_as=percentile.field if is_main else "",
+            )
+        metrics.append(metric)
+    return tuple(metrics)
 
 
 def _election_phase(name: str, field: str, threshold: str = "", description: str = "") -> RunMetric:
@@ -136,7 +150,9 @@ def _failed_share(result: ScenarioResult) -> float | None:
 
 
 def _lost_writes(result: ScenarioResult) -> int | None:
-    return result.verification.lost if result.verification is not None and result.verification.conclusive else None
+    if result.verification is None or not result.verification.conclusive:
+        return None
+    return result.verification.lost
 
 
 def _peak_memory(result: ScenarioResult) -> int | None:
@@ -150,13 +166,17 @@ def _disk_per_written_byte(result: ScenarioResult) -> float | None:
         for node in result.node_resources
         if node.disk_start_bytes is not None and node.disk_end_bytes is not None
     ]
-    return round(sum(growth) / len(growth) / result.written_bytes, 3) if growth and result.written_bytes else None
+    if not growth or not result.written_bytes:
+        return None
+    return round(sum(growth) / len(growth) / result.written_bytes, 3)
 
 
 _throughput = partial(RunMetric, unit=Unit.PER_SECOND, more_is_better=True, compares_means=True)
 _duration = partial(RunMetric, unit=Unit.SECONDS, min_change=MIN_TAIL_CHANGE)
 
-LATENCIES, READ_LATENCIES, WRITE_LATENCIES = _latency_metrics(), _latency_metrics("reads"), _latency_metrics("writes")
+LATENCIES = _latency_metrics()
+READ_LATENCIES = _latency_metrics("reads")
+WRITE_LATENCIES = _latency_metrics("writes")
 ROUND_METRICS = (
     _election_phase("detect_s", "detected_s", "detect", "time until the loss of the leader was detected"),
     _election_phase("claim_s", "claim_s"),
@@ -219,7 +239,7 @@ METRICS: tuple[RunMetric, ...] = (
         "elections",
         "elections",
         Unit.COUNT,
-        lambda result: sum(not one.stalled for one in result.elections),
+        lambda result: sum(not election.stalled for election in result.elections),
         why_lower_bound=lower_bounds.of_elections,
         listed_as="elections",
     ),
@@ -227,7 +247,7 @@ METRICS: tuple[RunMetric, ...] = (
         "longest_without_writes_s",
         "longest write downtime",
         Unit.SECONDS,
-        lambda result: max((one.seconds for one in result.outages), default=None),
+        lambda result: max((outage.seconds for outage in result.outages), default=None),
         why_lower_bound=lower_bounds.of_downtime,
         listed_as="longest_without_writes_s",
     ),
@@ -251,9 +271,9 @@ def lower_bounds_in(*results: ScenarioResult) -> tuple[str, ...]:
 
 def further_metric_texts(result: ScenarioResult) -> list[tuple[str, str]]:
     """Return (label, value with its unit) of each known metric that has no column or tile of its own."""
-    further = values_in(result, attrgetter("is_further"))
-    return [
-        (metric.label, f"{'≥ ' if metric.why_lower_bound(result) else ''}{metric.format(value)}")
-        for metric, value in further
-        if value is not None
-    ]
+    texts = []
+    for metric, value in values_in(result, attrgetter("is_further")):
+        if value is not None:
+            at_least = "≥ " if metric.why_lower_bound(result) else ""
+            texts.append((metric.label, at_least + metric.format(value)))
+    return texts

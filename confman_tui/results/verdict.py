@@ -66,9 +66,10 @@ def label_of(value: str, bottleneck: Bottleneck = Bottleneck.NOT_RECORDED) -> st
 
 def finding_label(finding: Finding) -> str:
     """Return the label of the finding's reason, for a failure with the nodes that were wrong."""
-    return label_of(finding.word, finding.bottleneck) + (
-        wrong_nodes_suffix(finding.example) if finding.exit_code else ""
-    )
+    label = label_of(finding.word, finding.bottleneck)
+    if finding.exit_code:
+        label += wrong_nodes_suffix(finding.example)
+    return label
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,7 +172,8 @@ def reasons_of(findings: Iterable[Finding], part: str = "", run_id: str = "") ->
 def reasons_of_part(parent: object, part: AnyResult, name: str) -> Iterator[VerdictReason]:
     """Yield the reasons of a part's verdict as they count in its parent's. ``name`` is the part's name there."""
     for reason in verdict_of(part).reasons:
-        if (finding := as_counted_by(parent, part, reason.finding)) is not None:
+        finding = as_counted_by(parent, part, reason.finding)
+        if finding is not None:
             yield replace(reason, finding=finding, part=reason.part or name)
 
 
@@ -184,7 +186,9 @@ def _place_in_verdict(reason: VerdictReason) -> int:
     """An inconclusive threshold follows every failure, whose exit code stays, and precedes the warnings."""
     if reason.code not in EXIT_ORDER:
         return len(EXIT_ORDER) + 1
-    return len(EXIT_ORDER) if reason.word == Reason.THRESHOLD_INCONCLUSIVE else EXIT_ORDER.index(reason.code)
+    if reason.word == Reason.THRESHOLD_INCONCLUSIVE:
+        return len(EXIT_ORDER)
+    return EXIT_ORDER.index(reason.code)
 
 
 def verdict_from_reasons(saved: Iterable[ExitReason]) -> Verdict:
@@ -216,9 +220,10 @@ def _reasons_of_repeats(result: ScenarioResult) -> Iterator[VerdictReason]:
         for reason in reasons_of_part(result, repeat, ""):
             alike.setdefault(reason.finding.identity, []).append((number, reason))
     totals = {finding.identity: finding for finding in run_findings(result)}
-    for identity, found in alike.items():
-        _, latest = found[-1]
-        numbers = tuple(number for number, _ in found) if len(found) < len(result.parts) else ()
+    for identity, occurrences in alike.items():
+        _, latest = occurrences[-1]
+        is_in_all_repeats = len(occurrences) >= len(result.parts)
+        numbers = () if is_in_all_repeats else tuple(number for number, _ in occurrences)
         yield replace(latest, finding=totals.get(identity, latest.finding), repeats=numbers)
 
 
@@ -230,7 +235,8 @@ def _reasons_of_drill(drill: DrillResult) -> list[VerdictReason]:
     of_load = [] if drill.load is None else list(reasons_of_part(drill, drill.load, DRILL_NAME))
     # a node that did not come back is usually why a round failed
     of_faults = [reason for reason in of_load if reason.finding.check == FAULTS_CHECK_NAME]
-    return [*of_faults, *own, *(reason for reason in of_load if reason not in of_faults)]
+    others_of_load = [reason for reason in of_load if reason not in of_faults]
+    return of_faults + own + others_of_load
 
 
 def _finding_of_saved_reason(reason: ExitReason, checks: Sequence[Finding]) -> Finding:

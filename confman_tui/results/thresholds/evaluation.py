@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
@@ -17,6 +17,7 @@ from confman_tui.core.periods import covered_s
 from confman_tui.elections.election import Election, ElectionCause, cause_counts
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.histogram import decode_buckets
+from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.sample import merged_latencies
 from confman_tui.results import lower_bounds
 from confman_tui.results.metrics import values_in
@@ -65,26 +66,39 @@ class RequestStatistics(Protocol):
         """Return a latency percentile of successful requests in µs; None if unknown."""
 
 
+class _RequestTotals(NamedTuple):
+    ok: int
+    failed: int
+    rps: float
+    histogram: str
+
+
+def _selected_totals(outcome: RunOutcome, selection: Selection) -> list[_RequestTotals]:
+    """Return the totals of a group of requests, or those of each operation or request name that is selected."""
+    if selection is RequestGroup.ALL:
+        return [_RequestTotals(outcome.requests - outcome.failures, outcome.failures, outcome.rps, outcome.histogram)]
+    if selection is RequestGroup.READS:
+        return [_RequestTotals(outcome.reads_ok, outcome.reads_failed, outcome.read_rps, outcome.read_histogram)]
+    if selection is RequestGroup.WRITES:
+        return [_RequestTotals(outcome.writes_ok, outcome.writes_failed, outcome.write_rps, outcome.write_histogram)]
+    if isinstance(selection, NamedRequests):
+        rows = selection.matching_rows(outcome.named)
+    else:
+        rows = [row for kind, row in outcome.operations.items() if kind is selection]
+    return [_RequestTotals(row.ok, row.failures, outcome.rps_of(row), row.histogram) for row in rows]
+
+
 class _FinishedRunStatistics:
+    """The `RequestStatistics` of the selected requests of a whole run."""
+
     def __init__(self, result: ScenarioResult, selection: Selection) -> None:
         outcome = result.outcome
         all_ok = outcome.requests - outcome.failures
-        totals: dict[Selection, tuple[int, int, float, str]] = {
-            RequestGroup.ALL: (all_ok, outcome.failures, outcome.rps, outcome.histogram),
-            RequestGroup.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_rps, outcome.read_histogram),
-            RequestGroup.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_rps, outcome.write_histogram),
-        }
-        if isinstance(selection, NamedRequests):
-            rows = selection.matching_rows(outcome.named)
-        else:
-            rows = [row for kind, row in outcome.operations.items() if kind is selection]
-        parts = [(row.ok, row.failures, outcome.rps_of(row), row.histogram) for row in rows]
-        if selection in totals:
-            parts = [totals[selection]]
-        self.ok = sum(ok for ok, _, _, _ in parts)
-        self.failed = sum(failed for _, failed, _, _ in parts)
-        self.rps = sum(rps for _, _, rps, _ in parts) if outcome.measured_s > 0 else None
-        self._histograms = tuple(histogram for _, _, _, histogram in parts)
+        parts = _selected_totals(outcome, selection)
+        self.ok = sum(part.ok for part in parts)
+        self.failed = sum(part.failed for part in parts)
+        self.rps = sum(part.rps for part in parts) if outcome.measured_s > 0 else None
+        self._histograms = tuple(part.histogram for part in parts)
         self._max_latency_us = float(outcome.max_us or 0) or math.inf
         self._saved_percentiles: dict[float, int | None] = {}
         if self.ok == all_ok:  # no other request succeeded, so the run's own percentiles apply
@@ -100,8 +114,9 @@ class _FinishedRunStatistics:
         return min(total_us / sum(buckets.values()), self._max_latency_us)
 
     def percentile(self, percent: float) -> float | None:
-        if (known := self._saved_percentiles.get(percent)) is not None:
-            return float(known)
+        saved_us = self._saved_percentiles.get(percent)
+        if saved_us is not None:
+            return float(saved_us)
         buckets = _merged_buckets(self._histograms)
         if not buckets:
             return None
@@ -151,6 +166,7 @@ def why_no_requests(threshold: Threshold, result: ScenarioResult) -> str:
 
 
 def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
+    """Check the longest client stall. A failure that this program's own stalls can explain is only inconclusive."""
     stall_s = result.outcome.client_stall_s if result.outcome.requests else None
     checked = check_value(threshold, stall_s, "client stall was not measured")
     standstills = own_stalls_among(result.load_standstills)  # `observed` allows for these
@@ -159,8 +175,9 @@ def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> Thresho
     )
     if stall_s is not None and checked.failed and threshold.passes(max(0.0, stall_s - own_stall_s)):
         return replace(checked, state=ThresholdState.INCONCLUSIVE, why=lower_bounds.NOT_ALWAYS_OBSERVED)
-    if why := lower_bounds.of_client_stall(result):
-        return as_lower_bound(threshold, checked, why)
+    why_lower_bound = lower_bounds.of_client_stall(result)
+    if why_lower_bound:
+        return as_lower_bound(threshold, checked, why_lower_bound)
     # users that stood still in their think time have missed any stall
     longest_standstill_s = max((gap.seconds for gap in result.load_standstills), default=0.0)
     return as_lower_bound(threshold, checked, lower_bounds.NOT_ALWAYS_OBSERVED, longest_standstill_s)
@@ -178,6 +195,7 @@ def check_elections(threshold: Threshold, elections: Sequence[Election], missed:
         return as_lower_bound(threshold, checked, _THROUGHPUT_NOT_BACK)
     if missed == 0:
         return checked
+    # a missed election adds one to a count, but may have taken any time
     highest = math.inf if missed is None or threshold.definition.field else value + missed
     return as_lower_bound(threshold, checked, lower_bounds.ELECTIONS_MAY_BE_MISSING, highest)
 
@@ -240,12 +258,13 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
         return None if counts is None else float(counts[ElectionCause(threshold.aggregation)])
     if not threshold.definition.field:
         return float(len(counted))
-    steps: list[float] = []
+    times_s: list[float] = []
     for election in counted:
         field = "recover90_at_least_s" if _is_lower_bound(threshold, election) else threshold.definition.field
-        if (seconds := getattr(election, field)) is not None:
-            steps.append(seconds)
-    return aggregate(steps, threshold.aggregation, threshold.as_percentile)
+        seconds = getattr(election, field)
+        if seconds is not None:
+            times_s.append(seconds)
+    return aggregate(times_s, threshold.aggregation, threshold.as_percentile)
 
 
 def _is_lower_bound(threshold: Threshold, election: Election) -> bool:
@@ -288,7 +307,11 @@ def merge_worst_results(
     merged = [result for result in earlier if result.expression not in latest_expressions]
     for result in latest:
         before = earlier_by_expression.get(result.expression)
-        merged.append(result if before is None else _with_doubts_of(_worse_result(before, result), before, result))
+        if before is None:
+            merged.append(result)
+        else:
+            worse = _worse_result(before, result)
+            merged.append(_with_doubts_of(worse, before, result))
     return tuple(merged)
 
 

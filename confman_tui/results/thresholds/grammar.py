@@ -20,7 +20,7 @@ from __future__ import annotations
 
 import operator
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 
@@ -64,9 +64,9 @@ class ThresholdError(ValueError):
     """An invalid threshold ``text``: ``why`` is the error, ``at`` its index, and ``column`` its position from 1."""
 
     def __init__(self, text: str, at: int, why: str) -> None:
-        found = text[at : at + 12].strip()
-        where = f"column {at + 1}" + (f" ({quote_input(found)})" if found else " (its end)")
-        super().__init__(f"{quote_input(text)}, {where}: {why}")
+        excerpt = text[at : at + 12].strip()
+        place = quote_input(excerpt) if excerpt else "its end"
+        super().__init__(f"{quote_input(text)}, column {at + 1} ({place}): {why}")
         self.column = at + 1
 
 
@@ -99,9 +99,8 @@ class Threshold:
         before = f"{self.scenario}: " if self.scenario is not None else ""
         window = f"[{self.window_s}s]" if self.window_s is not None else ""
         number = format(self.amount.normalize(), "f")
-        return (
-            f"{before}{self.aggregate_name}{window}{self.operator}{number}{self.unit}{' abort' if self.abort else ''}"
-        )
+        abort = " abort" if self.abort else ""
+        return f"{before}{self.aggregate_name}{window}{self.operator}{number}{self.unit}{abort}"
 
     @property
     def aggregate_name(self) -> str:
@@ -152,6 +151,8 @@ def parse_saved(expression: str) -> Threshold:
 
 
 class _Parser:
+    """Reads a threshold from left to right. Each ``_parse_`` method consumes one rule of the grammar."""
+
     def __init__(self, text: str, workloads: Iterable[str]) -> None:
         self._workloads = tuple(filter(None, (*(preset.name for preset in scenarios.PRESETS), *workloads)))
         self._original_text = text
@@ -208,55 +209,63 @@ class _Parser:
         name = match[1].strip()
         if name == ALL_SCENARIOS:
             return None
-        if not is_built_in_scenario(name) and scenarios.name_with_users(name, 1) not in {
-            scenarios.name_with_users(one, 1) for one in self._workloads
-        }:
+        if not is_built_in_scenario(name) and not self._is_workload(name):
             known = (*scenarios.builtin_names(), scenarios.DRILL_NAME, ALL_SCENARIOS, *self._workloads)
             raise self._error(f"there is no such scenario; {_did_you_mean_text(name, known)}", at)
         return name
 
+    def _is_workload(self, name: str) -> bool:
+        """Return whether the name is that of a known workload, with whatever number of users."""
+        with_one_user = scenarios.name_with_users(name, 1)
+        return any(scenarios.name_with_users(workload, 1) == with_one_user for workload in self._workloads)
+
     def _parse_metric_and_aggregation(self) -> tuple[Metric, str, float | None]:
         """Return (metric, aggregation name, the N of ``p(N)`` or None)."""
         start = self._skip_spaces()
-        words: list[tuple[str, int]] = []
+        # A metric's name may have dots itself, so only the last word is the aggregation.
+        words: list[str] = []
         while True:
-            at, word = self._skip_spaces(), self._take(_WORD_RE)
+            last_word_at = self._skip_spaces()
+            word = self._take(_WORD_RE)
             if not word:
                 raise self._error("a metric is expected, such as write.p(99)")
-            words.append((word, at))
+            words.append(word)
             if self._text.startswith("{", self._position):
-                self._parse_request_name(".".join(word for word, _ in words))
+                self._parse_request_name(".".join(words))
             if not self._take("."):
                 break
-        aggregation, at = words.pop()
-        name = ".".join(word for word, _ in words)
-        if not name and aggregation != "count" and aggregation in METRICS_BY_NAME[_DEFAULT_METRIC].units:
-            name = _DEFAULT_METRIC
-        if not name:
-            if aggregation in METRICS_BY_NAME:
-                allowed = ", ".join(METRICS_BY_NAME[aggregation].aggregation_labels)
-                raise self._error(f"{aggregation} needs an aggregation after a dot: one of {allowed}")
-            raise self._error(f"it must follow a metric and a dot; {_did_you_mean_text('', METRICS_BY_NAME)}", start)
+        aggregation = words.pop()
+        name = ".".join(words) or self._metric_for_lone_word(aggregation, start)
+
         metric = METRICS_BY_NAME.get(name)
         if metric is None:
-            raise self._error(
-                f"there is no metric {quote_input(name)}; {_did_you_mean_text(name, METRICS_BY_NAME)}", start
-            )
+            hint = _did_you_mean_text(name, METRICS_BY_NAME)
+            raise self._error(f"there is no metric {quote_input(name)}; {hint}", start)
         if aggregation not in metric.units:
-            known = metric.aggregation_labels
-            raise self._error(f"{name} has no {quote_input(aggregation)}; {_did_you_mean_text(aggregation, known)}", at)
+            hint = _did_you_mean_text(aggregation, metric.aggregation_labels)
+            raise self._error(f"{name} has no {quote_input(aggregation)}; {hint}", last_word_at)
         percent = self._parse_percentile() if aggregation == PERCENTILE else None
         return metric, aggregation, percent
 
+    def _metric_for_lone_word(self, word: str, at: int) -> str:
+        """Return the default metric if the word is one of its aggregations, as in ``p(99)<50``; else raise."""
+        if word != "count" and word in METRICS_BY_NAME[_DEFAULT_METRIC].units:
+            return _DEFAULT_METRIC
+        if word in METRICS_BY_NAME:
+            allowed = ", ".join(METRICS_BY_NAME[word].aggregation_labels)
+            raise self._error(f"{word} needs an aggregation after a dot: one of {allowed}")
+        raise self._error(f"it must follow a metric and a dot; {_did_you_mean_text('', METRICS_BY_NAME)}", at)
+
     def _parse_request_name(self, metric: str) -> None:
-        match = _NAME_RE.search(self._original_text)
+        match = _NAME_RE.search(self._original_text)  # where the name still has its capitals
         if metric not in _METRICS_WITH_NAMES or not self._take(_NAME_RE) or match is None or not match[1].strip():
             raise self._error("a request name is written requests{name:NAME}.p(99) or failures{name:NAME}.rate")
         self._selected_request_name = match[1].strip()
 
     def _parse_percentile(self) -> float:
         has_bracket = self._take("(")
-        at, number = self._skip_spaces(), self._take(_PERCENTILE_RE).replace(",", ".")
+        at = self._skip_spaces()
+        number = self._take(_PERCENTILE_RE).replace(",", ".")
         if not (has_bracket or number):
             raise self._error("a percentile is written p(99)")
         too_fine = len(number.partition(".")[2]) > _MAX_PERCENT_DECIMALS
@@ -291,31 +300,36 @@ class _Parser:
         return sign
 
     def _parse_amount_and_unit(self, measured_in: Unit) -> tuple[Decimal, str]:
-        start, number = self._skip_spaces(), self._take(_NUMBER_RE)
+        start = self._skip_spaces()
+        number = self._take(_NUMBER_RE)
         try:
             amount = numbers.parse_number(number, whole=measured_in is Unit.COUNT)
         except ValueError as error:
             raise self._error(str(error), start) from None
         if amount is None:
             raise self._error("a number is expected, such as 50 or 0.5", start)
-        at, before = self._position, self._text[self._position :]
-        unit = self._take(_UNIT_RE)
-        if unit == "abort" and before[:1] in (" ", "\t"):
-            self._position, unit = at, ""
-        allowed = _UNITS.get(measured_in, ())
-        if unit and unit not in allowed:
-            of = f"one of {', '.join(allowed)}" if len(allowed) > 1 else allowed[0] if allowed else "none"
-            raise self._error(
-                f"{quote_input(unit)} is not a unit of this metric; its unit is {of}", self._position - len(unit)
-            )
-        if measured_in in (Unit.SECONDS, Unit.BYTES) and not unit:
-            what = "time" if measured_in is Unit.SECONDS else "size"
-            raise self._error(f"a {what} needs its unit: {', '.join(allowed)}", at)
+        unit = self._parse_unit(measured_in)
         if measured_in is Unit.SHARE and amount > (100 if unit else 1):
             raise self._error("a share is 0 to 1, or 0 % to 100 %", start)
         if measured_in is Unit.SHARE and amount == 1 and not unit:
             raise self._error("1 can mean 1% or all, which is 100%; write one of these", start)
         return amount.normalize(), unit
+
+    def _parse_unit(self, measured_in: Unit) -> str:
+        number_end = self._position
+        follows_space = self._text.startswith((" ", "\t"), number_end)
+        unit = self._take(_UNIT_RE)
+        if unit == "abort" and follows_space:  # that is the flag, which is read later
+            self._position = number_end
+            unit = ""
+        allowed = _UNITS.get(measured_in, ())
+        if unit and unit not in allowed:
+            why = f"{quote_input(unit)} is not a unit of this metric; its unit is {_choice_text(allowed)}"
+            raise self._error(why, self._position - len(unit))
+        if measured_in in (Unit.SECONDS, Unit.BYTES) and not unit:
+            what = "time" if measured_in is Unit.SECONDS else "size"
+            raise self._error(f"a {what} needs its unit: {', '.join(allowed)}", number_end)
+        return unit
 
     def _parse_abort_flag(self) -> bool:
         abort = bool(self._take("abort"))
@@ -328,14 +342,22 @@ def is_built_in_scenario(name: str) -> bool:
     """Return whether ``name`` names the election drill, or a built-in scenario with any user count (``write-25u``)."""
     if name == scenarios.DRILL_NAME:
         return True
-    users = re.search(r"-([1-9][0-9]{0,5})u$", name)
-    return users is not None and any(
-        scenarios.name_with_users(one, int(users[1])) == name for one in scenarios.builtin_names()
-    )
+    suffix = re.search(r"-([1-9][0-9]{0,5})u$", name)
+    if suffix is None:
+        return False
+    users = int(suffix[1])
+    return any(scenarios.name_with_users(built_in, users) == name for built_in in scenarios.builtin_names())
+
+
+def _choice_text(units: Sequence[str]) -> str:
+    if len(units) > 1:
+        return f"one of {', '.join(units)}"
+    return units[0] if units else "none"
 
 
 def _did_you_mean_text(word: str, known: Iterable[str]) -> str:
     names = tuple(known)
     close = closest(word, names) if word else None
-    hint = f"did you mean {close}? K" if close else "k"
-    return f"{hint}nown: {', '.join(names)}"
+    if close:
+        return f"did you mean {close}? Known: {', '.join(names)}"
+    return f"known: {', '.join(names)}"

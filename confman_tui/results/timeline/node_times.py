@@ -1,4 +1,8 @@
-"""Computes from a run's timeline for how long each node was down, not ready or behind."""
+"""Computes from a run's timeline for how long each node was down, not ready or behind.
+
+A *spell* is an observed period in which a node was in one of these conditions. `node_times` adds up all spells, and
+`unexplained_absences` those that remain once elections and injected faults are cut out of them.
+"""
 
 from __future__ import annotations
 
@@ -56,34 +60,43 @@ def unexplained_absences(
 ) -> list[NodeOutOfService]:
     """Return a statement on each node that was long out of service while the cluster had a leader, outside the periods
     of the faults that affect it."""
-    leaderless = [(since, until) for since, until, leader in timeline.roles.leader.between(start, end) if not leader]
-    elections = [(since, until + _REJOIN_S) for since, until in leaderless]
-    for election in timeline.elections:
-        latest = elected_at(election) + REJOIN_AFTER_ELECTION_S
-        elections += [(since, min(until + _REJOIN_S, latest)) for since, until in election_periods([election])]
-    enough_s = max(_REJOIN_S, min(MIN_OUT_OF_SERVICE_S, _MIN_SHARE_OF_RUN * (end - start)))
+    elections = _periods_that_elections_explain(timeline, start, end)
+    min_absence_s = max(_REJOIN_S, min(MIN_OUT_OF_SERVICE_S, _MIN_SHARE_OF_RUN * (end - start)))
     statements = []
     for node in timeline.roles.nodes:
-        spells = list(_without(_spells(timeline, node, start, end), [*elections, *faults_affecting(node)]))
-        if sum(spell.end - spell.start for spell in spells) < enough_s:
+        explained = [*elections, *faults_affecting(node)]
+        spells = list(_without(_spells(timeline, node, start, end), explained))
+        if sum(spell.end - spell.start for spell in spells) < min_absence_s:
             continue
-        times = 1 + sum(later.start > earlier.end for earlier, later in pairwise(spells))
+        absence_count = 1 + sum(later.start > earlier.end for earlier, later in pairwise(spells))
         time = NodeTime(node, **_seconds_by_condition(spells))
         is_lasting = spells[-1].end >= end
-        failed_s = _seconds_by_failed_state(timeline, node, spells)
+        seconds_by_state = _seconds_by_failed_state(timeline, node, spells)
         statements.append(
             NodeOutOfService(
                 time.down_s,
                 time.not_ready_s,
                 time.behind_s,
-                times,
+                absence_count,
                 is_lasting,
-                timed_out=failed_s.keys() == {NodeState.SILENT},
-                returns_errors=failed_s.get(NodeState.SERVER_ERROR, 0.0) > time.down_s / 2,
+                timed_out=seconds_by_state.keys() == {NodeState.SILENT},
+                returns_errors=seconds_by_state.get(NodeState.SERVER_ERROR, 0.0) > time.down_s / 2,
                 nodes=(node,),
             )
         )
     return statements
+
+
+def _periods_that_elections_explain(timeline: RunTimeline, start: float, end: float) -> list[Period]:
+    """Return the periods without a leader and those of elections, each with the time for a follower to rejoin."""
+    periods = []
+    for since, until, leader in timeline.roles.leader.between(start, end):
+        if not leader:
+            periods.append((since, until + _REJOIN_S))
+    for election in timeline.elections:
+        latest = elected_at(election) + REJOIN_AFTER_ELECTION_S
+        periods += [(since, min(until + _REJOIN_S, latest)) for since, until in election_periods([election])]
+    return periods
 
 
 def _seconds_by_failed_state(timeline: RunTimeline, node: str, spells: Sequence[_Spell]) -> dict[NodeState, float]:
@@ -96,17 +109,20 @@ def _seconds_by_failed_state(timeline: RunTimeline, node: str, spells: Sequence[
 
 
 def _seconds_by_condition(spells: Sequence[_Spell]) -> dict[str, float]:
-    return {
-        f"{condition}_s": sum((spell.end - spell.start for spell in spells if spell.condition is condition), 0.0)
-        for condition in Condition
-    }
+    """Return the total of each condition, by the name of its field in `NodeTime`."""
+    seconds = {}
+    for condition in Condition:
+        lengths_s = [spell.end - spell.start for spell in spells if spell.condition is condition]
+        seconds[f"{condition}_s"] = sum(lengths_s, 0.0)
+    return seconds
 
 
 def _spells(timeline: RunTimeline, node: str, start: float, end: float) -> Iterator[_Spell]:
     """Yield the observed periods in which the node did not serve, in order."""
     unobserved = [(gap.start, gap.end or inf) for gap in timeline.unobserved(start, end) if gap.node in ("", node)]
     for since, until, (state, _) in timeline.roles.states(node, start, end):
-        if (condition := _CONDITION_BY_STATE.get(state)) is None:
+        condition = _CONDITION_BY_STATE.get(state)
+        if condition is None:  # its state shows no problem, but its log may lag
             spells = [_Spell(*period, Condition.BEHIND) for period in timeline.lagging_periods(node, since, until)]
         elif state is NodeState.SILENT:
             # Acknowledged writes outweigh polls.
@@ -114,7 +130,8 @@ def _spells(timeline: RunTimeline, node: str, start: float, end: float) -> Itera
             spells = [spell for spell in silences if spell.end - spell.start >= DOWN_AFTER_SILENCE_S]
         else:
             spells = [_Spell(since, until, condition)]
-        yield from _without(spells, unobserved) if spells else ()
+        if spells:
+            yield from _without(spells, unobserved)
 
 
 def seconds_outside(period: Period, others: Iterable[Period]) -> float:
@@ -130,6 +147,7 @@ def _without(spells: Iterable[_Spell], periods: Iterable[Period]) -> Iterator[_S
 
 
 def _merged(periods: Iterable[Period]) -> list[Period]:
+    """Sort the periods, and join those that touch or overlap."""
     merged: list[Period] = []
     for since, until in sorted(periods):
         if merged and since <= merged[-1][1]:
@@ -140,6 +158,7 @@ def _merged(periods: Iterable[Period]) -> list[Period]:
 
 
 def _parts_outside(period: Period, merged: Sequence[Period]) -> Iterator[Period]:
+    """Yield what is left of the period once the sorted, disjoint periods ``merged`` are cut out of it."""
     start, end = period
     index = bisect_right(merged, start, key=lambda other: other[1])
     while index < len(merged) and merged[index][0] < end:

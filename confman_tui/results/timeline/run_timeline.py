@@ -1,4 +1,14 @@
-"""The timeline of a run: what happened to its cluster, in order, built from live or recorded events."""
+"""The timeline of a run: what happened to its cluster, in order, built from live or recorded events.
+
+Write downtime arrives as a `WriteWindow`, which goes through these states here:
+
+- *ongoing*: each `WritesAcknowledged` event has the window that is still open;
+- *awaiting its close*: a write has succeeded again, but `WindowClosed` has not given the exact length yet;
+- *finished*: it is in ``windows``;
+- *abandoned*, instead: writes were no longer attempted, so its end was never seen.
+
+`RunTimeline.outages` turns the windows of all states into `Outage`s, each with its fault or election.
+"""
 
 from __future__ import annotations
 
@@ -197,30 +207,26 @@ class RunTimeline:
         self._drop_cut_off_downtimes(window)
 
     def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
-        for node in event.nodes if event.counts else ():
-            track = self._acknowledging.setdefault(node, Track())
-            track.set(event.counts[0][0], True)
-            # After this program has stood still, one event covers all that time.
-            for earlier, later in pairwise([*(at for at, _ in event.counts), event.at]):
-                if later - earlier > _ACKNOWLEDGEMENT_HOLDS_S:
-                    track.set(earlier + _ACKNOWLEDGEMENT_HOLDS_S, False)
-                    track.set(later, True)
-            track.set(event.at + _ACKNOWLEDGEMENT_HOLDS_S, False)
-        before = self._ongoing_downtime
+        if event.counts:
+            for node in event.nodes:
+                _mark_acknowledging(self._acknowledging.setdefault(node, Track()), event)
+        self._drop_unconfirmed_downtime(event.at)
+
+        was_ongoing = self._ongoing_downtime
         self._ongoing_downtime = event.open_window
-        if (
-            self._downtime_awaiting_close is not None
-            and event.at - (self._downtime_awaiting_close.end or event.at) > _DOWNTIME_END_CONFIRMATION_TIMEOUT_S
-        ):
+        if event.open_window is not None:
+            self._drop_cut_off_downtimes(event.open_window)
+        elif was_ongoing is not None and not event.retracted:
+            if event.counts:
+                first_acknowledged_at, _ = event.counts[0]
+                self._downtime_awaiting_close = replace(was_ongoing, end=first_acknowledged_at)
+            else:
+                self._abandoned.append(replace(was_ongoing, end=event.at))
+
+    def _drop_unconfirmed_downtime(self, now: float) -> None:
+        awaiting = self._downtime_awaiting_close
+        if awaiting is not None and now - (awaiting.end or now) > _DOWNTIME_END_CONFIRMATION_TIMEOUT_S:
             self._downtime_awaiting_close = None
-        if self._ongoing_downtime is not None:
-            self._drop_cut_off_downtimes(self._ongoing_downtime)
-        elif event.retracted:
-            return
-        elif before is not None and event.counts:
-            self._downtime_awaiting_close = replace(before, end=event.counts[0][0])
-        elif before is not None:
-            self._abandoned.append(replace(before, end=event.at))
 
     def _drop_cut_off_downtimes(self, window: WriteWindow) -> None:
         """Drop the downtimes whose end was not observed and that ``window`` also covers, to avoid counting twice."""
@@ -238,8 +244,11 @@ class RunTimeline:
         """Return the write downtimes that the events so far show in the interval; see `outages_of`. A restart between
         runs is none."""
         now = end if now is None else now
-        unsettled = filter(None, (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime))
-        windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
+        windows = list(self.windows)
+        for unsettled in (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime):
+            if unsettled is not None:
+                ends_later = (unsettled.end or now) > now
+                windows.append(replace(unsettled, end=None) if ends_later else unsettled)
         outages = self.outages_of(windows, start, end, now)
         return tuple(outage for outage in outages if not self.is_in_restart_between_runs(outage.start, outage.end))
 
@@ -254,17 +263,20 @@ class RunTimeline:
     def outages_of(self, windows: Iterable[WriteWindow], start: float, end: float, now: float) -> tuple[Outage, ...]:
         """Return those ``windows`` that overlap the interval, unclipped and with their causes. One that lasts ends
         ``now``."""
-        found = (
-            self.with_diagnosis(self._with_cause(_outage_of(window, now), window))
-            for window in windows
-            if (window.end or now) > start and window.start < end
-        )
-        return tuple(sorted(found, key=lambda outage: outage.start))
+        outages = []
+        for window in windows:
+            if (window.end or now) > start and window.start < end:
+                outage = self._with_cause(_outage_of(window, now), window)
+                outages.append(self.with_diagnosis(outage))
+        return tuple(sorted(outages, key=lambda outage: outage.start))
+
+    def _elections_begun_before(self, at: float) -> list[Election]:
+        return self.elections[: bisect_left(self.elections, at, key=lambda election: election.origin)]
 
     def with_diagnosis(self, outage: Outage) -> Outage:
         """Return the outage with the latest diagnosis, which late evidence can still change."""
-        before = self.elections[: bisect_left(self.elections, outage.latest_end, key=lambda election: election.origin)]
-        diagnosed = with_diagnosis_of_cause(outage, before[-_MAX_ELECTIONS_IN_OUTAGE:])
+        elections = self._elections_begun_before(outage.latest_end)
+        diagnosed = with_diagnosis_of_cause(outage, elections[-_MAX_ELECTIONS_IN_OUTAGE:])
         if diagnosed.diagnosis is not None or outage.seconds <= DIAGNOSED_DOWNTIME_S:
             return diagnosed
         middle = outage.start + outage.seconds / 2
@@ -274,19 +286,35 @@ class RunTimeline:
         return outage
 
     def _with_cause(self, outage: Outage, window: WriteWindow) -> Outage:
+        """Blame the elections during the outage or, without any, a fault at its start or this program's own stall."""
         outage = replace(outage, parts=fitted(window.parts, outage.seconds))
-        before = self.elections[: bisect_left(self.elections, outage.latest_end, key=lambda election: election.origin)]
-        inside = [*takewhile(lambda election: elected_at(election) > window.start, reversed(before))][::-1]
-        fault = next((election.fault for election in inside if election.fault is not None), None)
-        if inside and not (fault is not None and outage.began_before(fault.at)):
-            cause = next(filter(None, map(saved_cause_text, inside)), "") if fault is None else ""
-            return replace(outage, fault=fault, cause=cause)
+        latest_first = reversed(self._elections_begun_before(outage.latest_end))
+        elections = list(takewhile(lambda election: elected_at(election) > window.start, latest_first))
+        elections.reverse()
+        fault = next((election.fault for election in elections if election.fault is not None), None)
+        if elections and fault is None:
+            causes = (saved_cause_text(election) for election in elections)
+            return replace(outage, fault=None, cause=next((cause for cause in causes if cause), ""))
+        if fault is not None and not outage.began_before(fault.at):
+            return replace(outage, fault=fault, cause="")
+
         reach_s = outage.start_uncertainty_s + SAME_ONSET_S
-        near = self.faults_between(outage.start - reach_s, outage.start + reach_s)
-        fault = next((fault for fault in reversed(near) if fault.kind in ALL_FAULTS), None)
+        near_start = self.faults_between(outage.start - reach_s, outage.start + reach_s)
+        fault = next((fault for fault in reversed(near_start) if fault.kind in ALL_FAULTS), None)
         was_stalled = window.stood_still_s > outage.seconds / 2
-        cause = OWN_STALL_CAUSE if was_stalled else ""
-        return replace(outage, fault=fault, cause=cause)
+        return replace(outage, fault=fault, cause=OWN_STALL_CAUSE if was_stalled else "")
+
+
+def _mark_acknowledging(track: Track[bool], event: WritesAcknowledged) -> None:
+    """Record that a node served from the event's first acknowledgement on, except in long gaps between them."""
+    times = [at for at, _ in event.counts]
+    track.set(times[0], True)
+    # After this program has stood still, one event covers all that time.
+    for earlier, later in pairwise([*times, event.at]):
+        if later - earlier > _ACKNOWLEDGEMENT_HOLDS_S:
+            track.set(earlier + _ACKNOWLEDGEMENT_HOLDS_S, False)
+            track.set(later, True)
+    track.set(event.at + _ACKNOWLEDGEMENT_HOLDS_S, False)
 
 
 def with_diagnosis_of_cause(outage: Outage, elections: Iterable[Election]) -> Outage:
@@ -337,14 +365,19 @@ def shown_elected_at(election: Election) -> float:
 
 def outages_from_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
     """Derive outages for results of early versions, which measured write downtime only during elections."""
-    return tuple(
-        Outage(
-            start=one.origin + (one.first_write_s or one.without_writes_s) - one.without_writes_s,
-            seconds=one.without_writes_s,
-            uncertainty_s=one.write_uncertainty_s,
-            fault=one.fault,
-            cause="" if one.fault is not None else saved_cause_text(one),
+    outages = []
+    for election in elections:
+        downtime_s = election.without_writes_s
+        if downtime_s is None:
+            continue
+        end = election.origin + (election.first_write_s or downtime_s)
+        outages.append(
+            Outage(
+                start=end - downtime_s,
+                seconds=downtime_s,
+                uncertainty_s=election.write_uncertainty_s,
+                fault=election.fault,
+                cause="" if election.fault is not None else saved_cause_text(election),
+            )
         )
-        for one in elections
-        if one.without_writes_s is not None
-    )
+    return tuple(outages)
