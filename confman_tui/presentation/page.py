@@ -368,14 +368,14 @@ class ResultPage:
         names the key or flag by which they are opened."""
         left_out = []
         if any(remark.has_folded_proof for remark in (*self.warnings, *self.main_notes)):
-            left_out.append("proof")
+            left_out.append("the proof")
         if self.lesser_notes:
             left_out.append(counted(len(self.lesser_notes), "more note"))
         return replace(
             self,
             warnings=tuple(warning.in_short() for warning in self.warnings),
             notes=tuple(note.in_short() for note in self.main_notes),
-            folded_hint=f"{' and '.join(left_out)}: {opened_by}" if left_out and opened_by else "",
+            folded_hint=f"{opened_by} shows {' and '.join(left_out)}" if left_out and opened_by else "",
         )
 
     def without_diagnostics(self) -> ResultPage:

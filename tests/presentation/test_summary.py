@@ -385,7 +385,7 @@ def notes_of(*weights):
 def test_the_three_weightiest_notes_stay():
     page = notes_of(NoteWeight.BACKGROUND, *[NoteWeight.OBSERVATION] * 3, NoteWeight.QUALIFIER)
     assert [note.cause for note in page.notes] == ["note 4", "note 1", "note 2"]
-    assert page.folded_hint == "2 more notes: enter"
+    assert page.folded_hint == "enter shows 2 more notes"
 
 
 def test_a_note_that_qualifies_a_number_is_never_dropped():

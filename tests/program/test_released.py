@@ -182,7 +182,7 @@ def test_explained_elections_and_a_hunt_with_a_keys_history_of_0_8_0(tmp_path, s
 def test_a_suite_a_diagnosis_from_own_logs_and_a_restart_of_0_9_0(tmp_path, said):
     where = ("--output-dir", str(shutil.copytree(STORED / "results-10", tmp_path / "results")))
     assert "problems" not in json.loads(said("runs", "--json", *where))
-    assert said("runs", "show", "suite", *where).startswith("passed: 2 scenarios, max 3,225 req/s")
+    assert said("runs", "show", "suite", *where).startswith("passed: 2 scenarios, p50 of ")
     (election,) = json.loads(said("runs", "show", "49.46-write", "--json", *where))["result"]["elections"]
     assert election["diagnosis"]["causes"] == ["leader_ended"]
     assert ("win", "log") in {(event["kind"], event["source"]) for event in election["events"]}

@@ -2,6 +2,7 @@
 simulation, in ``tests/session/running/test_series.py``."""
 
 import json
+import re
 
 import pytest
 
@@ -45,5 +46,6 @@ def test_a_capacity_search_keeps_below_its_max_rate_and_is_saved(server, tmp_pat
     ended = run_hosted([*line.split(), "--nodes", server.url, "--json"], tmp_path)
     (search,) = json.loads(ended.stdout)["series"]
     assert max(trial["rate"] for trial in search["capacity"]["trials"]) == 20
-    assert search["verdict"] in " ".join(run_here(["runs", "show", search["run_id"]]).stdout.split())
+    shown = run_here(["runs", "show", search["run_id"]]).stdout
+    assert all(re.search(rf"(?m)^\d+ .* {trial['rate']} ", shown) for trial in search["capacity"]["trials"])
     assert server.control(values=True)["values"] == {}

@@ -204,12 +204,16 @@ def series_headline(series: RunSeries) -> Headline:
     verdict = verdict_of(series)
     shape = series_headline_metrics(series)
     tiles = impact_tiles(series.results) if series.results else []
+    # a sweep has a slope for each scenario, which are too long for the first line
+    slopes = [metric for metric in shape if metric.topic is Topic.P99]
+    findings = [metric for metric in shape if metric not in slopes]
     head = Headline(
         badge_of(verdict),
-        subject_of(verdict, "; ".join(_texts_of(shape))),
+        subject_of(verdict, "; ".join(_texts_of(findings))),
         tuple(tiles),
         (*shape, *_phrases_of(tiles), *_failed_checks(verdict, [series])),
-        answers=() if shape else (series.title,),
+        answers=() if findings else (series.title,),
+        circumstances=tuple(_texts_of(slopes)),
     )
     return _led_by_stop(head, series)
 
@@ -222,13 +226,16 @@ def _capacity_headline(series: RunSeries, capacity: Capacity) -> Headline:
         found = "no rate was measured"
     elif capacity.rps is None:
         found = "no rate was sustained"
-    else:
+    elif capacity.is_unreliable:
+        found = f"unreliable; sustains {rate.value}"  # the doubt stays in the first line, even if the rate does not
+    elif capacity.confirmed:
         found = f"sustains {rate.value}"
-    doubts = () if capacity.rps is None else rate.details  # such as "not confirmed"
+    else:
+        found = f"sustains {rate.value} (not confirmed)"
     search = f"{series.title} at {capacity.objective}, {counted(len(capacity.trials), 'trial')}"
     return Headline(
         badge_of(verdict),
-        subject_of(verdict, ", ".join((found, *doubts))),
+        subject_of(verdict, found),
         (_not_a_fact(rate), lost),
         (*_phrases_of([rate, lost]), *_failed_checks(verdict, [series])),
         circumstances=(search,),

@@ -54,6 +54,7 @@ from confman_tui.results.timeline.incidents import incidents_of, time_in_run_tex
 from confman_tui.results.timeline.repeated import each_incident_once
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
+from confman_tui.settings.repeat_needs import RepeatNeed
 from confman_tui.wording.of_repeats import repeat_notes
 
 _BRIEF_EVENTS = 8
@@ -314,7 +315,7 @@ def _repeat_fields(results: Iterable[ScenarioResult | DrillResult | RunSeries]) 
         # each repeat of a scenario has its own command
         parts += runs_in(result) if isinstance(result, ScenarioResult) else [result]
     commands = []
-    needs = []
+    needs: list[RepeatNeed] = []
     for part in parts:
         if all(reason.code == EXIT_INTERRUPTED for reason in verdict_of(part).failures):
             continue

@@ -54,8 +54,7 @@ def render_text(pages: Iterable[ResultPage], terminal: Terminal | None = None) -
 def _page_blocks(page: ResultPage, width: int, *, is_piped: bool) -> list[list[StyledLine]]:
     """Return the page's groups of lines, which have an empty line between them."""
     verdict = _piped_verdict_lines(page.head, width) if is_piped else verdict_lines(page.head, width)
-    numbers = [_main_section_lines(section, width) for section in page.main_sections] or [[]]
-    numbers[0] += fact_lines(page.head, width)
+    numbers = number_groups(page.head, page.main_sections, width)
     remarks = [*remark_lines((*page.warnings, *page.notes), width), *_notes_on_bars(page, width)]
     remarks += [*paragraph(page.folded_hint, width, "dim", "  "), *remark_lines(page.passed_checks, width)]
 
@@ -73,6 +72,17 @@ def _page_blocks(page: ResultPage, width: int, *, is_piped: bool) -> list[list[S
     if not any(details):
         return [beginning, *numbers, [*remarks, *ending]]
     return [beginning, *numbers, remarks, *details, ending]
+
+
+def number_groups(head: Headline, sections: Sequence[Section], width: int) -> list[list[StyledLine]]:
+    """Return the lines of each section. The facts follow the first one or, if each scenario has such a table, the last
+    of those, since they are of all scenarios."""
+    if not sections:
+        return [fact_lines(head, width)]
+    groups = [_main_section_lines(section, width) for section in sections]
+    alike = sum(section.table.heading == sections[0].table.heading for section in sections)
+    groups[alike - 1] += fact_lines(head, width)
+    return groups
 
 
 def _main_section_lines(section: Section, width: int) -> list[StyledLine]:

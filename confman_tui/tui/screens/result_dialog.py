@@ -169,12 +169,12 @@ def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> 
                     shown += [[], *text.section_lines(section, width)]
             shown += text.tile_lines(page.head, width)
         else:
-            groups = [text.section_lines(section, width) for section in numbers] or [[]]
-            groups[0] += text.fact_lines(page.head, width)
+            groups = text.number_groups(page.head, numbers, width)
 
         prominent = [check for check in page.passed_checks if check.is_prominent]
-        remarks = text.remark_lines((*page.warnings, *page.notes, *prominent), width)
-        groups.append(remarks + text.paragraph(page.folded_hint, width, "dim", "  "))
+        remarks = text.remark_lines((*page.warnings, *page.notes), width)
+        remarks += text.paragraph(page.folded_hint, width, "dim", "  ")
+        groups.append(remarks + text.remark_lines(prominent, width))
         groups.append(text.repeat_lines(page, width))
         for group in filter(None, groups):
             shown += [[], *group]

@@ -7,6 +7,7 @@ import pytest
 
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.measurement.failure_causes import Cause, ServerReply
+from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.session.events import DrillResult, StreamsSampled
 from confman_tui.tui.saved_runs.run_dialogs import OpenedScenario, SavedDrillDialog, SavedRunDialog, SavedSeriesDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
@@ -89,6 +90,21 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(tmp_path):
             await board.press(key)
             await board.pilot.pause()
             assert f"{span} until" in board.text(), "zooming starts from the run's own length"
+
+
+async def test_enter_opens_the_proof_of_a_warning_and_then_closes_the_result(tmp_path):
+    bound = GeneratorBound(3, "the load thread used 97 % of a core", "fewer users")
+    screen_runs.keep(tmp_path, replace(screen_runs.result(started=START + 46), generator_bound=bound), story(46))
+    async with open_screen(tmp_path) as board:
+        screen = await open_first(board)
+        assert "→ try fewer users" in board.text()
+        assert "enter shows the proof" in board.text()
+        assert bound.reason not in whole_text(board)
+        await board.press("enter")
+        assert bound.reason in " ".join(whole_text(board).split())
+        assert "enter shows" not in board.text()
+        await board.press("enter")
+        assert board.app.screen is not screen
 
 
 async def test_a_run_that_was_broken_off_shows_what_there_is(tmp_path):
