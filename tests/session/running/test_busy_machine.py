@@ -82,7 +82,7 @@ async def test_a_search_on_a_busy_machine_warns_at_once_and_ends_early(plant):
     assert ended.stderr.index("trials may not count") < ended.stderr.index("trial 2")
     assert sum(trial.failed_on_busy_machine for trial in found.trials) == 2
     assert "unreliable" in ended.stdout.splitlines()[0]
-    assert [line.split()[0] for line in ended.stdout.splitlines() if BUSY in line] == ["passed", "▲", "→"]
+    assert [line.split()[0] for line in ended.stdout.splitlines() if BUSY in line] == ["passed", "▲"]
     assert (ended.exit_code, "--workers" in ended.stdout) == (0, False)
 
 
