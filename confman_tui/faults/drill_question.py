@@ -14,7 +14,7 @@ from confman_tui.faults.quorum import why_never_safe
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, FaultKind, fault_kind_of_drill
 
-_LINE_CHARS = 70
+_LINE_CHARS = 66
 """A process gets one line of the dialog, so that a large cluster fits."""
 
 
@@ -52,7 +52,10 @@ def _plan_with_permit(injector: FaultInjector, external: ExternalNodes, fault: s
         except FaultRefusedError as error:
             raise FaultRefusedError(f"No drill, because of {injector.short_name(node)}: {error}") from None
 
-    lines = [f"SIG{kind.traits.signal} goes only to these processes and their replacements:"]
+    if injector.fault_methods.signals:
+        lines = [f"SIG{kind.traits.signal} goes to whichever process has a node's port, which now is:"]
+    else:
+        lines = [f"SIG{kind.traits.signal} goes only to these processes and their replacements:"]
     for node, process in processes.items():
         lines.append(printable_line(f"{injector.short_name(node)} · pid {process.pid}: {process.command}", _LINE_CHARS))
     lines += _undo_lines(injector, kind, list(processes))

@@ -6,7 +6,9 @@ from collections.abc import Mapping, Sequence
 
 import msgspec
 
-from confman_tui.elections.record.phases import ElectionPhase, ElectionPhaseKind, phases_of
+from confman_tui.elections.record.phases import ElectionPhase as ElectionPhase
+from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPhaseKind
+from confman_tui.elections.record.phases import phases_of
 from confman_tui.results.model import DrillRound
 
 THREE_PHASES = (ElectionPhaseKind.DETECTION, ElectionPhaseKind.VOTING, ElectionPhaseKind.FIRST_WRITE)
@@ -39,7 +41,7 @@ class RoundBars(msgspec.Struct, frozen=True):
 
     @property
     def kinds(self) -> list[ElectionPhaseKind]:
-        drawn = set()
+        drawn: set[ElectionPhaseKind] = set()
         for bar in self.by_label.values():
             drawn.update(phase.kind for phase in bar.phases)
         return [kind for kind in ElectionPhaseKind if kind in drawn]

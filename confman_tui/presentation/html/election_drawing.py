@@ -7,11 +7,10 @@ from itertools import cycle
 
 from markupsafe import Markup
 
-from confman_tui.elections.record.phases import ElectionPhase
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneState
 from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.graphs.of_election import ElectionPhaseKind, ElectionPicture, phase_text
-from confman_tui.presentation.graphs.round_bars import RoundBar, RoundBars
+from confman_tui.presentation.graphs.round_bars import ElectionPhase, RoundBar, RoundBars
 from confman_tui.presentation.html import shapes
 from confman_tui.presentation.html.drawing import LEFT, RIGHT, WIDTH, SvgChart
 from confman_tui.presentation.html.palette import GRID_COLOUR, PHASES, ink_on

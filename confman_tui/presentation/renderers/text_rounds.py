@@ -7,12 +7,12 @@ round  node   winner  write downtime  client stall  0 s          1.82 s
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import chain, repeat
 
-from confman_tui.elections.record.phases import ElectionPhaseKind
-from confman_tui.presentation.graphs.round_bars import RoundBar, RoundBars
+from confman_tui.presentation.graphs.round_bars import ElectionPhaseKind, RoundBar, RoundBars
 from confman_tui.presentation.tables.table import Table
-from confman_tui.presentation.tables.terminal import Style, StyledLine, cell_width, packed, padded
+from confman_tui.presentation.tables.terminal import Style, StyledLine, Tone, cell_width, packed, padded
 
 PHASE_GLYPHS = {
     ElectionPhaseKind.DETECTION: "░",
@@ -55,7 +55,8 @@ def _lines_with_bars(table: Table, texts: list[str], bars: RoundBars, width: int
     heading, *rows = texts
     scale = "0 s" + f"{bars.longest_s:.2f} s".rjust(bar_width - len("0 s")) if bars.longest_s else ""
     lines: list[StyledLine] = [[((padded(heading, indent) + scale).rstrip(), "dim")]]
-    for text, cells, tone in zip(rows, table.rows, chain(table.tones, repeat("plain")), strict=False):
+    tones: Iterable[Tone] = chain(table.tones, repeat("plain"))
+    for text, cells, tone in zip(rows, table.rows, tones, strict=False):
         bar = bars.by_label.get(cells[0])
         if bar is None or not (bar.phases or bar.remark):
             lines.append([(text, tone)])

@@ -216,7 +216,7 @@ class FaultTracker:
 
     def left_down_findings(self) -> list[Finding]:
         """Return a finding for each node whose process this program ended and that is not running again. A node
-        that the guard is about to start as it ran is left out: the guard reports how that goes."""
+        that the guard is about to start for a confirmed drill is left out: the guard reports how that goes."""
         return [
             Finding.of_statement(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
