@@ -1,4 +1,9 @@
-"""Runs an experiment's pairs in random order, and saves it after each sample."""
+"""Runs an experiment's pairs in random order, and saves it after each sample.
+
+A *pair* is one sample of A and one of B, each on a new cluster. A sample is *disturbed* if this program stood still
+during it, as when the machine slept. Its pair is then dropped and taken again. The experiment gives up if that happens
+too often, if a side's files change, or if a side's first sample can't be measured.
+"""
 
 from __future__ import annotations
 
@@ -27,13 +32,15 @@ from confman_tui.results.command import CommandResult
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
-from confman_tui.session.fresh_cluster.pause_detector import PauseDetector
+from confman_tui.session.fresh_cluster.pause_detector import Pause, PauseDetector
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 from confman_tui.wording.of_runs import busy_machine_warning
 
 MAX_RETAKES = 3
 """How often one pair is taken again."""
-_DISTURBED, _SIDE_CHANGED, _NOT_MEASURED = map(Reason, ("disturbed", "a side changed", "not measured"))
+_DISTURBED = Reason("disturbed")
+_SIDE_CHANGED = Reason("a side changed")
+_NOT_MEASURED = Reason("not measured")
 
 
 class ExperimentProgress(msgspec.Struct, frozen=True):
@@ -111,7 +118,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
     def _has_changed(self, *sides: SideName) -> bool:
         """Return whether a file of one of these sides has changed, which ends the experiment."""
         for side in sides:
-            if (file := self._plan.identities[side].changed_file()) is not None:
+            file = self._plan.identities[side].changed_file()
+            if file is not None:
                 self._give_up(EXIT_INCONCLUSIVE, words.changed_side_text(side, file, self._pair), _SIDE_CHANGED)
                 return True
         return False
@@ -133,7 +141,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         finally:
             self._session = None
         pause = pauses.pause_on(taker.machine) or taker.standstill_of_load
-        was_stopped = self._is_over
+
+        was_stopped = self._is_over  # read first, since a changed side ends the experiment too
         is_valid = not self._has_changed(self._side) and pause is None
         reasons = taker.reasons(is_valid=is_valid)
         if is_valid and not was_stopped:
@@ -143,29 +152,39 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
             self._sample_times.append(now() - self._sample_began)
         self._sample_began = now()
         self._report_progress(ended_runs=taker.session.result)
+        self._warn_once_of_busy_machine(taker)
+
+        if pause is None or self._is_over:
+            return True
+        self._retake_or_give_up(pause)
+        return False
+
+    def _warn_once_of_busy_machine(self, taker: SampleTaker) -> None:
         if taker.is_on_busy_machine and not (self._was_busy or self._is_over):
             self._was_busy = True
             self._report_progress(busy_machine_warning(taker.machine, "a small difference may not show"))
-        if pause is None or self._is_over:
-            return True
+
+    def _retake_or_give_up(self, pause: Pause) -> None:
         retaken = RetakenPair(self._pair, self._side, *pause)
-        if sum(earlier.pair == self._pair for earlier in self.result.experiment.retaken) == MAX_RETAKES:
+        retakes_so_far = sum(earlier.pair == self._pair for earlier in self.result.experiment.retaken)
+        if retakes_so_far == MAX_RETAKES:
             self._give_up(EXIT_INCONCLUSIVE, words.disturbed_too_often_text(retaken), _DISTURBED)
         else:
             self._change(retaken=(*self.result.experiment.retaken, retaken))
             self._report_progress(f"{self._place}: {words.disturbance_text(retaken)}, so the pair is taken again")
-        return False
 
     def _end_unless_measured(self, taker: SampleTaker, reasons: tuple[ExitReason, ...]) -> tuple[ExitReason, ...]:
         """End the experiment after an error, or if a side's first sample can't be measured. Return the failure that
         the sample gets for it, if any. Raises the error if there is nothing to save."""
-        if (error := taker.error) is not None:
+        error = taker.error
+        if error is not None:
             self._is_over = True
             if self.result.experiment.samples or taker.measurements():
                 return (ExitReason(error.exit_code, str(error), Reason.ABORTED),)
             error.args = (f"{self._place} ({self.result.experiment.title_of(self._side)}): {error}",)
             raise error
         if self._pair == 1 and not taker.is_measured:
+            # a failure of the sample keeps deciding the exit code
             code = EXIT_OK if any(reason.code for reason in reasons) else EXIT_INCONCLUSIVE
             self._give_up(code, words.not_measured_text(self._side, reasons), _NOT_MEASURED)
         return ()
@@ -239,5 +258,6 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         done = sum(sample.finished for sample in self.result.experiment.samples)
         sample_s = sum(times) / len(times)
         samples_left = 0 if self._is_over else 2 * self._plan.experiment.planned_pairs - done
-        left_s = max(0.0, samples_left * sample_s - min(sample_s, now() - self._sample_began))
+        spent_on_present_s = min(sample_s, now() - self._sample_began)
+        left_s = max(0.0, samples_left * sample_s - spent_on_present_s)
         self._report(ExperimentProgress(self.result, self._pair, self._side, left_s, notice, ended_runs))

@@ -38,7 +38,9 @@ from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 
-HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
+HTML = "html"
+MARKDOWN = "markdown"
+JUNIT = "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
 _Parent = TypeVar("_Parent", Experiment, Hunt)
@@ -64,26 +66,31 @@ def _overview_of_suite(runs: Sequence[StoredRun], command: CommandResult) -> Res
 
 
 def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
-    if (experiment := _only(runs, saved_experiment, "an experiment")) is not None:
+    """Load the runs; return them as one command, which has the verdict, and a page for each."""
+    experiment = _only(runs, saved_experiment, "an experiment")
+    if experiment is not None:
         result = ExperimentResult(experiment)
-        comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
+        comparisons = [_with_histograms(comparison, runs[0].folder.parent) for comparison in result.comparisons]
         return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
-    if (hunt := _only(runs, saved_hunt, "a hunt")) is not None:
-        hunted = HuntResult(hunt)
-        return CommandResult((hunted,), runs[0].command_findings), [_hunt_page_with_lanes(store, hunted)]
+    hunt = _only(runs, saved_hunt, "a hunt")
+    if hunt is not None:
+        hunt_result = HuntResult(hunt)
+        return CommandResult((hunt_result,), runs[0].command_findings), [_hunt_page_with_lanes(store, hunt_result)]
     loaded = [load_with_earlier_repeats(run) for run in runs]
-    return command_of(loaded), list(map(saved_page, loaded))
+    return command_of(loaded), [saved_page(data) for data in loaded]
 
 
 def _hunt_page_with_lanes(store: RunStore, result: HuntResult) -> ResultPage:
     """Add the lanes and graphs of the trial whose violation is shown, unless its run has been removed."""
     page = hunt_page(result)
-    if (trial := result.shown_trial) is None or not trial.run_id:
+    trial = result.shown_trial
+    if trial is None or not trial.run_id:
         return page
     try:
-        return replace(page, time_graphs=saved_page(load_with_earlier_repeats(store.find(trial.run_id))).time_graphs)
+        page_of_trial = saved_page(load_with_earlier_repeats(store.find(trial.run_id)))
     except UsageError:
         return page
+    return replace(page, time_graphs=page_of_trial.time_graphs)
 
 
 def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = False) -> str:
@@ -104,7 +111,8 @@ def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = Fa
 def _only(runs: Sequence[StoredRun], read: Callable[[StoredRun], _Parent | None], noun: str) -> _Parent | None:
     """Return the experiment or hunt that ``read`` finds in a run; raise UsageError if there are runs beside it."""
     for run in runs:
-        if (parent := read(run)) is not None:
+        parent = read(run)
+        if parent is not None:
             if len(runs) > 1:
                 raise UsageError(f"{run.id} is {noun}, which gets a report of its own: name it alone")
             return parent
@@ -116,10 +124,12 @@ def _with_histograms(comparison: RunComparison, runs_folder: Path) -> RunCompari
 
     def completed(side: Side) -> Side:
         histograms = []
-        for folder in (runs_folder / Path(run_id).name for run_id in side.ids):
+        for run_id in side.ids:
+            folder = runs_folder / Path(run_id).name
             with contextlib.suppress(ResultsError):
                 run = StoredRun(read_manifest(folder), folder)
-                if run.manifest.kind is not RunKind.DRILL and (result := run.result()) is not None:
+                result = None if run.manifest.kind is RunKind.DRILL else run.result()
+                if result is not None:
                     histograms.append(result.outcome.histogram)
         return replace(side, histograms=tuple(histograms))
 
@@ -214,15 +224,13 @@ def write_command_reports(
     status lines."""
     reports = _CommandReports(RunStore(output_dir), formats, began, command, verbose=verbose)
     reports.write_all()
-    if reports.command is not command:  # the other reports must not pass
+    if reports.command is not command:
+        # A report could not be written, which fails the command. So the others must no longer say that it passed.
         reports.write_all()
     lines = [f"report: {path}" for path in reports.written]
     try:
-        lines += [
-            f"report: appended to {STEP_SUMMARY_VARIABLE}"
-            for text in reports.job_summaries
-            if append_github_summary(text, environ)
-        ]
+        appended = [text for text in reports.job_summaries if append_github_summary(text, environ)]
+        lines += [f"report: appended to {STEP_SUMMARY_VARIABLE}"] * len(appended)
     except ResultsError as error:
         reports.command = reports.command.with_finding(unsaved_file_finding(str(error)))
         reports.write_all()
@@ -230,6 +238,8 @@ def write_command_reports(
 
 
 class _CommandReports:
+    """Writes a command's reports. Each that fails adds a finding to ``command``."""
+
     def __init__(
         self, store: RunStore, formats: Sequence[str], began: float, command: CommandResult, *, verbose: bool
     ) -> None:
@@ -247,11 +257,13 @@ class _CommandReports:
     def write_all(self) -> None:
         self.written = []
         self.job_summaries = []
+        formats_for_each_run = [format for format in self._formats if format in FILE_NAMES]
         for run in self._runs:
-            for format in filter(FILE_NAMES.__contains__, self._formats):
+            for format in formats_for_each_run:
                 self._write([run], format, None)
         for path in map(Path, self._formats):
-            if file_format := format_of_file(path):
+            file_format = format_of_file(path)
+            if file_format:
                 with contextlib.suppress(OSError):  # saving names the cause
                     path.parent.mkdir(parents=True, exist_ok=True)
                 self._write(self._runs, file_format, path)
@@ -261,8 +273,8 @@ class _CommandReports:
         shown_ids = {run.id for run in runs}
         absent = [part for part in command.parts if saved_id_of_part(part) not in shown_ids]
         try:
-            pages = led_by_verdict(command, _command_and_pages(self._store, runs)[1], absent)
-            text = render_pages(pages, format, verbose=self._verbose)
+            _, pages = _command_and_pages(self._store, runs)
+            text = render_pages(led_by_verdict(command, pages, absent), format, verbose=self._verbose)
             self.written.append(save_report_text(text, self._store, runs, format, path))
         except ConfmanTuiError as error:
             self.command = command.with_finding(unsaved_file_finding(str(error)))
@@ -273,6 +285,7 @@ class _CommandReports:
 
 def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:
     """Return this process's runs in order, except series steps and earlier repeats, which other reports include."""
-    mine = sorted((one for one in runs if one.writer_pid == os.getpid()), key=lambda one: (one.started, one.id))
-    last = {one.group: one.id for one in mine if one.group}
-    return [one for one in mine if not one.parent and last.get(one.group, one.id) == one.id]
+    own_runs = [run for run in runs if run.writer_pid == os.getpid()]
+    own_runs.sort(key=lambda run: (run.started, run.id))
+    last_repeat_by_group = {run.group: run.id for run in own_runs if run.group}
+    return [run for run in own_runs if not run.parent and last_repeat_by_group.get(run.group, run.id) == run.id]

@@ -86,7 +86,7 @@ def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
     """Tabulate the runs. A suite's runs are indented below it, and the steps of a series are only counted."""
     steps_by_series = collapsed_steps(runs)
     step_ids = {step.id for step in chain.from_iterable(steps_by_series.values())}
-    suite_by_run = {}
+    suite_by_run: dict[str, Suite] = {}
     for suite in suites_among(runs):
         if len(suite.last_repeats) > 1:
             suite_by_run |= {run.id: suite for run in suite.runs}

@@ -1,4 +1,11 @@
-"""The trials of a capacity search, and the sustainable rate derived from them."""
+"""The trials of a capacity search, and the sustainable rate derived from them.
+
+A rate may be tried several times, and the majority of its trials decides whether it passed. The sustainable rate is the
+highest passing rate below the lowest failing one.
+
+Example: 400 and 600 pass, 800 fails, and 700 fails twice but passes once. The lowest failing rate is 700, so the
+cluster sustains 600. That is *confirmed* once a second trial has passed at 600.
+"""
 
 from __future__ import annotations
 
@@ -10,8 +17,9 @@ from confman_tui.core.errors import Bottleneck
 
 RESOLUTION = 1.05
 """The search ends when the lowest failing rate is at most this many times the highest passing rate."""
-MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
-"""The search ends after this many trials in total, or after this many trials that an election disturbed."""
+MAX_TRIALS = 40
+MAX_TRIALS_WITH_ELECTION = 3
+"""The search ends after `MAX_TRIALS` in total, or after this many trials that an election disturbed."""
 MAX_FAILURES_ON_BUSY_MACHINE = 2
 """An unreliable search ends after this many trials that failed while other programs filled the machine."""
 _FAR_BELOW = 0.8
@@ -75,9 +83,10 @@ class Capacity:
     """One sentence for each failed threshold that applies to the sustainable rate, not to a single trial."""
 
     def pass_and_fail_counts(self, rate: int) -> tuple[int, int]:
-        outcomes = [one.outcome for one in self.trials if one.rate == rate and one.outcome is not TrialOutcome.VOID]
+        outcomes = [trial.outcome for trial in self.trials if trial.rate == rate]
         passed = outcomes.count(TrialOutcome.SUSTAINED)
-        return passed, len(outcomes) - passed
+        failed = len(outcomes) - passed - outcomes.count(TrialOutcome.VOID)
+        return passed, failed
 
     def pass_margin(self, rate: int) -> int:
         """Return the number of passed trials minus the number of failed trials at this rate."""
@@ -87,40 +96,43 @@ class Capacity:
     @property
     def max_allowed_rate(self) -> float:
         """The highest allowed rate: 80 % of the lowest rate that caused an election, or infinite without elections."""
-        return MAX_SHARE_OF_ELECTION_RATE * min(
-            (one.rate for one in self.trials if one.outcome is TrialOutcome.ELECTION), default=inf
-        )
+        rates_with_election = [trial.rate for trial in self.trials if trial.outcome is TrialOutcome.ELECTION]
+        return MAX_SHARE_OF_ELECTION_RATE * min(rates_with_election, default=inf)
 
     @property
     def lowest_failed_trial(self) -> Trial | None:
         """A failed trial at the lowest rate that failed more often than it passed, or that ever caused an election."""
         # The cluster is blamed only if the generator was not at fault in any trial at that rate.
-        order = (TrialOutcome.ELECTION, TrialOutcome.GENERATOR, TrialOutcome.OVERLOADED)
-        failed = [
-            one
-            for one in self.trials
-            if one.outcome is TrialOutcome.ELECTION or (one.outcome in order and self.pass_margin(one.rate) < 0)
-        ]
-        return min(failed, key=lambda one: (one.rate, order.index(one.outcome)), default=None)
+        failures = (TrialOutcome.ELECTION, TrialOutcome.GENERATOR, TrialOutcome.OVERLOADED)
+        failed = []
+        for trial in self.trials:
+            is_at_failing_rate = trial.outcome in failures and self.pass_margin(trial.rate) < 0
+            if trial.outcome is TrialOutcome.ELECTION or is_at_failing_rate:
+                failed.append(trial)
+        return min(failed, key=lambda trial: (trial.rate, failures.index(trial.outcome)), default=None)
 
     @property
     def rps(self) -> int | None:
         """The sustainable rate: the highest rate below `lowest_failed_trial` with more passed than failed trials."""
         failing = self.lowest_failed_trial
-        below = (one.rate for one in self.trials if failing is None or one.rate < failing.rate)
-        return max(
-            (rate for rate in below if rate <= self.max_allowed_rate and self.pass_margin(rate) > 0), default=None
-        )
+        below = [trial.rate for trial in self.trials if failing is None or trial.rate < failing.rate]
+        passing = [rate for rate in below if rate <= self.max_allowed_rate and self.pass_margin(rate) > 0]
+        return max(passing, default=None)
 
     @property
     def confirmed(self) -> bool:
         """Whether at least two trials passed at the sustainable rate."""
-        return (rps := self.rps) is not None and self.pass_and_fail_counts(rps)[0] >= 2
+        rps = self.rps
+        if rps is None:
+            return False
+        passed, _ = self.pass_and_fail_counts(rps)
+        return passed >= 2
 
     @property
     def generator_bound(self) -> bool:
         """Whether the load generator, not the cluster, was the bottleneck in `lowest_failed_trial`."""
-        return (failing := self.lowest_failed_trial) is not None and failing.outcome is TrialOutcome.GENERATOR
+        failing = self.lowest_failed_trial
+        return failing is not None and failing.outcome is TrialOutcome.GENERATOR
 
     @property
     def _highest_passed_rate(self) -> int:
@@ -131,12 +143,12 @@ class Capacity:
         """The lowest trial that failed on a busy machine, either far below a sustained rate or at the limit found."""
         sustained = self._highest_passed_rate
         limit = self.lowest_failed_trial
-        noisy = (
-            trial
-            for trial in self.trials
-            if trial.failed_on_busy_machine
-            and (trial.rate <= _FAR_BELOW * sustained or (limit is not None and trial.rate == limit.rate))
-        )
+        noisy = []
+        for trial in self.trials:
+            is_far_below = trial.rate <= _FAR_BELOW * sustained
+            is_at_limit = limit is not None and trial.rate == limit.rate
+            if trial.failed_on_busy_machine and (is_far_below or is_at_limit):
+                noisy.append(trial)
         return min(noisy, key=lambda trial: trial.rate, default=None)
 
     @property
@@ -169,25 +181,32 @@ class Capacity:
     @property
     def best_trial_index(self) -> int | None:
         """The index in `trials` of the last trial that passed at the sustainable rate."""
-        best = (self.rps, TrialOutcome.SUSTAINED)
-        return max((at for at, one in enumerate(self.trials) if (one.rate, one.outcome) == best), default=None)
+        rps = self.rps
+        for index, trial in reversed(list(enumerate(self.trials))):
+            if trial.rate == rps and trial.outcome == TrialOutcome.SUSTAINED:
+                return index
+        return None
 
     @property
     def short_result_text(self) -> str:
         """The sustainable rate as text, without the rate that failed."""
         doubt = "unreliable: " if self.is_unreliable else ""
-        if (rps := self.rps) is None:
+        rps = self.rps
+        if rps is None:
             return f"{doubt}no rate was sustained at {self.objective}"
-        return f"{doubt}sustains {'at least ' if self.is_lower_bound else ''}{rps:,} {self.unit} at {self.objective}"
+        at_least = "at least " if self.is_lower_bound else ""
+        return f"{doubt}sustains {at_least}{rps:,} {self.unit} at {self.objective}"
 
     @property
     def limit_text(self) -> str:
         """What happened at the rate that failed; empty if none did."""
-        if (noisy := self.noisy_trial) is not None:
+        noisy = self.noisy_trial
+        if noisy is not None:
             sustained = self._highest_passed_rate
             although = f", although {sustained:,} was sustained" if sustained > noisy.rate else ""
             return f"{self.bottleneck.label}: {noisy.rate:,} {self.unit} was over the limit{although}"
-        if (failing := self.lowest_failed_trial) is None:
+        failing = self.lowest_failed_trial
+        if failing is None:
             return ""
         if failing.outcome is TrialOutcome.ELECTION:
             return f"{failing.rate:,} caused an election"

@@ -21,8 +21,8 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
         "version": __version__,
         "verdict": str(overall_verdict(comparisons)),
         "answer": overall_answer(comparisons, problems),
-        "worse": any(one.is_worse for one in comparisons),
-        "comparisons": [comparison_document(one) for one in comparisons],
+        "worse": any(comparison.is_worse for comparison in comparisons),
+        "comparisons": [comparison_document(comparison) for comparison in comparisons],
     }
     if problems:
         document["problems"] = list(map(str, problems))
@@ -30,6 +30,11 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
 
 
 def comparison_document(comparison: RunComparison) -> dict[str, Any]:
+    notes = list(comparison.failures)
+    failed_requests = more_failures_text([comparison])
+    if failed_requests:
+        notes.append(failed_requests)
+    notes += comparison.notes
     return {
         "name": comparison.name,
         "step": comparison.step,
@@ -38,14 +43,10 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "not_comparable": list(comparison.not_comparable),
         "experiment": list(comparison.cluster_differences),
         "summary": summary_line(comparison),
-        "worse": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
-        "better": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
-        "metrics": [_metric_json(one) for one in comparison.metrics],
-        "notes": [
-            *comparison.failures,
-            *filter(None, [more_failures_text([comparison])]),
-            *comparison.notes,
-        ],
+        "worse": [row.metric.name for row in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
+        "better": [row.metric.name for row in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
+        "metrics": [_metric_json(row) for row in comparison.metrics],
+        "notes": notes,
     }
 
 

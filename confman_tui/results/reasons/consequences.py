@@ -61,19 +61,25 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
 def _is_time_of_restart(finding: Finding, restart: Finding) -> bool:
     """Return whether the finding tells of no more unobserved time than the cluster was away."""
     gaps = list(filter(None, map(ClusterNotObserved.read, finding.statements)))
+    if not gaps:
+        return False
     restarts = filter(None, map(ClusterWasRestarted.read, restart.statements))
-    away_s = sum(found.away_s + found.times * MIN_UNOBSERVED_S for found in restarts)
-    return bool(gaps) and sum(gap.seconds for gap in gaps) <= away_s
+    away_s = sum(statement.away_s + statement.times * MIN_UNOBSERVED_S for statement in restarts)
+    return sum(gap.seconds for gap in gaps) <= away_s
 
 
-def _follows_from_crash(finding: Finding, crash: Finding) -> bool:
-    crashes = list(filter(None, map(NodeCrashed.read, crash.statements)))
-    # a node that crashed in its shutdown was to end anyway
-    lost = {node for found in crashes if found.phase is not CrashPhase.SHUTDOWN for node in found.nodes}
-    is_quorum_lost = any(found.node_count - len(lost) < quorum_of(found.node_count) for found in crashes)
+def _follows_from_crash(finding: Finding, crash_finding: Finding) -> bool:
+    """Return whether the finding is usual once the crashes have cost the quorum, or only says that the crashed nodes
+    are gone."""
+    crashes = list(filter(None, map(NodeCrashed.read, crash_finding.statements)))
+    lost_nodes: set[str] = set()
+    for crash in crashes:
+        if crash.phase is not CrashPhase.SHUTDOWN:  # a node that crashed in its shutdown was to end anyway
+            lost_nodes.update(crash.nodes)
+    is_quorum_lost = any(crash.node_count - len(lost_nodes) < quorum_of(crash.node_count) for crash in crashes)
     if is_quorum_lost and (finding.brief in _OF_A_LOST_QUORUM or finding.kind == NoSuccess.kind):
         return True
     return bool(finding.statements) and all(
-        statement.kind in _OF_A_LOST_NODE and statement.nodes and set(statement.nodes) <= lost
+        statement.kind in _OF_A_LOST_NODE and statement.nodes and set(statement.nodes) <= lost_nodes
         for statement in finding.statements
     )

@@ -19,46 +19,55 @@ _NO_DATA_REASON_BY_SELECTION: dict[object, str] = {RequestGroup.WRITES: "only re
 
 
 def configured_thresholds(settings: Settings) -> tuple[Threshold, ...]:
-    return tuple(parse(text, *(one.name for one in settings.custom_scenarios)) for text in settings.thresholds)
+    custom_names = [scenario.name for scenario in settings.custom_scenarios]
+    return tuple(parse(text, *custom_names) for text in settings.thresholds)
 
 
 def validate_thresholds(resolved: ResolvedSettings) -> None:
     """Raise UsageError if a threshold is invalid, or if its scenario can't produce the threshold's metric.
-    A threshold from the command line is also refused if it names a scenario that will not run."""
-    settings, origin = resolved.settings, resolved.origins[_SETTING]
+
+    A threshold from the command line is also refused if this command can't check it.
+    """
+    settings = resolved.settings
+    origin = resolved.origins[_SETTING]
     source = {Rank.FLAG: f"--{_SETTING}", Rank.FILE: f"{origin.where}: {_SETTING}"}.get(origin.rank, origin.where)
+    is_from_flag = origin.rank is Rank.FLAG
     try:
         configured = configured_thresholds(settings)
     except ThresholdError as error:
         raise UsageError(f"{source}: {error}") from None
-    if settings.traits.only_monitors:
-        wrong = next((one for one in configured if not _can_check_without_load(one)), None)
-        if wrong is not None and origin.rank is Rank.FLAG:
-            raise UsageError(
-                f"{source}: '{wrong}' can't be checked by watching; elections.count, .detect, .serving can"
-            )
-        return
-    chosen = planned_scenarios(settings)
     for threshold in configured:
-        typed_for_capacity = settings.traits.searches_rate and origin.rank is Rank.FLAG
-        if typed_for_capacity and not applies_to_trials(threshold, settings.scenario(chosen[0])):
-            raise UsageError(f"{source}: a capacity search of {chosen[0]} has no results for '{threshold}'")
-        if typed_for_capacity and _lacks_writes_for(threshold, workload_of(settings, chosen[0]), settings.probe_s):
-            raise UsageError(f"{source}: a capacity search of {chosen[0]} needs a --probe interval for '{threshold}'")
-        scenario = threshold.scenario
-        if scenario is None:
-            continue
-        named = [name for name in runnable_scenario_names(settings) if _is_run_name_of(scenario, name)]
-        if not any(_produces_metric(threshold, workload_of(settings, name)) for name in named):
-            of = threshold.definition.selection
-            does = _NO_DATA_REASON_BY_SELECTION.get(of, f"sends no {of} request")
-            raise UsageError(
-                f"{source}: '{threshold}' can never be checked: {scenario} {does}, so {threshold.metric} has no results"
-            )
-        if origin.rank is Rank.FLAG and not set(named) & set(chosen):
-            raise UsageError(
-                f"{source}: '{threshold}' is for {scenario}, which does not run here; these do: {', '.join(chosen)}"
-            )
+        problem = _why_refused(threshold, settings, is_from_flag=is_from_flag)
+        if problem:
+            raise UsageError(f"{source}: {problem}")
+
+
+def _why_refused(threshold: Threshold, settings: Settings, *, is_from_flag: bool) -> str:
+    """Return why a well-formed threshold is refused; empty if it is not."""
+    if settings.traits.only_monitors:
+        if is_from_flag and not _can_check_without_load(threshold):
+            return f"'{threshold}' can't be checked by watching; elections.count, .detect, .serving can"
+        return ""
+
+    planned = planned_scenarios(settings)
+    if settings.traits.searches_rate and is_from_flag:
+        searched = planned[0]
+        if not applies_to_trials(threshold, settings.scenario(searched)):
+            return f"a capacity search of {searched} has no results for '{threshold}'"
+        if _lacks_writes_for(threshold, workload_of(settings, searched), settings.probe_s):
+            return f"a capacity search of {searched} needs a --probe interval for '{threshold}'"
+
+    scenario = threshold.scenario
+    if scenario is None:
+        return ""
+    matching = [name for name in runnable_scenario_names(settings) if _is_run_name_of(scenario, name)]
+    if not any(_produces_metric(threshold, workload_of(settings, name)) for name in matching):
+        selection = threshold.definition.selection
+        does = _NO_DATA_REASON_BY_SELECTION.get(selection, f"sends no {selection} request")
+        return f"'{threshold}' can never be checked: {scenario} {does}, so {threshold.metric} has no results"
+    if is_from_flag and set(matching).isdisjoint(planned):
+        return f"'{threshold}' is for {scenario}, which does not run here; these do: {', '.join(planned)}"
+    return ""
 
 
 def thresholds_for_watch(settings: Settings) -> tuple[Threshold, ...]:
@@ -67,9 +76,9 @@ def thresholds_for_watch(settings: Settings) -> tuple[Threshold, ...]:
 
 
 def _can_check_without_load(threshold: Threshold) -> bool:
-    of = threshold.definition
-    needs_writes = of.field in ("first_write_s", "recover90_s")
-    return of.family is MetricFamily.ELECTIONS and threshold.scenario is None and not needs_writes
+    metric = threshold.definition
+    needs_writes = metric.field in ("first_write_s", "recover90_s")
+    return metric.family is MetricFamily.ELECTIONS and threshold.scenario is None and not needs_writes
 
 
 def planned_scenarios(settings: Settings) -> tuple[str, ...]:
@@ -93,11 +102,13 @@ def thresholds_for_run(
     that names no scenario is skipped if the workload does not produce its metric, unless no planned scenario does: then
     each run reports that it lacks the data. A limit on downtime is only made optional, because the probe of an incident
     may still show that it fails."""
-    own = {scenario, scenario if scenario == DRILL_NAME else name_with_users(scenario, users)}
+    own_names = {scenario}
+    if scenario != DRILL_NAME:
+        own_names.add(name_with_users(scenario, users))
     selected = []
     for threshold in configured:
         if threshold.scenario is not None:
-            if threshold.scenario in own:
+            if threshold.scenario in own_names:
                 selected.append(threshold)
         elif _lacks_writes_for(threshold, workload, probe_s):
             is_measured_elsewhere = any(not _lacks_writes_for(threshold, other, probe_s) for other in planned)
@@ -124,7 +135,8 @@ def _lacks_writes_for(threshold: Threshold, workload: Workload, probe_s: float |
 
 def runnable_scenario_names(settings: Settings) -> tuple[str, ...]:
     """Return the names of all known scenarios, whether selected or not: built-in, preset, custom and the drill."""
-    return (*builtin_names(), *(one.name for one in (*PRESETS, *settings.custom_scenarios)), DRILL_NAME)
+    preset_and_custom = [scenario.name for scenario in (*PRESETS, *settings.custom_scenarios)]
+    return (*builtin_names(), *preset_and_custom, DRILL_NAME)
 
 
 def _is_run_name_of(run_name: str, scenario: str) -> bool:

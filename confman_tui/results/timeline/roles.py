@@ -48,17 +48,21 @@ class Track(Generic[V]):
 
     def _drop_old_changes(self) -> None:
         """Free memory: drop old values that lasted less than half a second and then, if needed, the oldest ones."""
+        starts = self._starts
         half = self.MAX_CHANGES // 2
-        starts, values = self._starts, self._values
-        result = [0, *(i for i in range(1, half) if starts[i + 1] - starts[i] >= 0.5), *range(half, len(starts))]
-        result = result[max(0, len(result) - self.MAX_CHANGES * 3 // 4) :]
-        self._starts = [starts[i] for i in result]
-        self._values = [values[i] for i in result]
+        kept = [0]
+        kept += [index for index in range(1, half) if starts[index + 1] - starts[index] >= 0.5]
+        kept += range(half, len(starts))
+        excess = max(0, len(kept) - self.MAX_CHANGES * 3 // 4)
+        kept = kept[excess:]
+        self._starts = [starts[index] for index in kept]
+        self._values = [self._values[index] for index in kept]
 
     def copy(self) -> Track[V]:
-        result: Track[V] = Track()
-        result._starts, result._values = list(self._starts), list(self._values)
-        return result
+        clone: Track[V] = Track()
+        clone._starts = list(self._starts)
+        clone._values = list(self._values)
+        return clone
 
     @property
     def latest_value(self) -> V | None:
@@ -72,15 +76,15 @@ class Track(Generic[V]):
     def between(self, start: float, end: float) -> list[tuple[float, float, V]]:
         """Return (start, end, value) of each period that overlaps [start, end), cut to that interval."""
         first = max(bisect_right(self._starts, start) - 1, 0)
-        found: list[tuple[float, float, V]] = []
+        periods: list[tuple[float, float, V]] = []
         for index in range(first, len(self._starts)):
             began = self._starts[index]
             if began >= end:
                 break
             ended = self._starts[index + 1] if index + 1 < len(self._starts) else math.inf
             if ended > start:
-                found.append((max(began, start), min(ended, end), self._values[index]))
-        return found
+                periods.append((max(began, start), min(ended, end), self._values[index]))
+        return periods
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,32 +150,37 @@ class Roles:
 
     def _record_leader_change(self, change: LeadershipStart) -> None:
         """Record a new leader. After a transfer, etcd briefly reports it with the old term; that is one change."""
-        before, now = self._last_leader_and_term, (change.node, change.term)
-        if before == now and not self._has_leader_stepped_down:
+        leader_and_term = (change.node, change.term)
+        if self._last_leader_and_term == leader_and_term and not self._has_leader_stepped_down:
             return
-        if before is not None:
-            if self._leader_reported_with_old_term and before[0] == change.node:
+        has_old_term = False
+        if self._last_leader_and_term is not None:
+            last_leader, last_term = self._last_leader_and_term
+            if self._leader_reported_with_old_term and last_leader == change.node:
+                # the second report of one change: it replaces the first, but keeps that one's time
                 change = replace(change, at=self._changes.pop().at)
             self._changes.append(change)
-        is_same_term = before is not None and change.term is not None and before[1] == change.term
-        self._leader_reported_with_old_term = is_same_term and not self._were_all_down
-        if self._leader_reported_with_old_term:
-            self._last_leader_and_term = now
+            has_old_term = change.term is not None and change.term == last_term and not self._were_all_down
+        self._leader_reported_with_old_term = has_old_term
+        if has_old_term:
+            self._last_leader_and_term = leader_and_term
         else:
-            self._set_leader(change.at, *now)
+            self._set_leader(change.at, change.node, change.term)
 
     def _apply_view(self, view: ClusterView) -> None:
-        since = view.leader_since
+        leader_changed_at = view.leader_since
         for node in view.nodes:
             track = self.nodes.setdefault(node.node, Track())
-            if node.state is not NodeState.UNKNOWN and (last := track.latest_value) != (node.state, node.term):
-                # If the state changed, the time when it began; if only the term changed, now.
-                began = node.since if last is None or last[0] is not node.state else None
-                track.set(min(began or view.at, view.at), (node.state, node.term))
-                if view.leader is None and node.node == self.leader.latest_value:
-                    since = began  # the poll that showed the loss may have ended much later
+            last = track.latest_value
+            if node.state is NodeState.UNKNOWN or last == (node.state, node.term):
+                continue
+            has_only_term_changed = last is not None and last[0] is node.state
+            state_began = None if has_only_term_changed else node.since
+            track.set(min(state_began or view.at, view.at), (node.state, node.term))
+            if view.leader is None and node.node == self.leader.latest_value:
+                leader_changed_at = state_began  # the poll that showed the loss may have ended much later
         if self.leader.latest_value != view.leader or not self.leader:
-            self.leader.set(min(since or view.at, view.at), view.leader)
+            self.leader.set(min(leader_changed_at or view.at, view.at), view.leader)
         if view.term is not None and self.term.latest_value != view.term:
             self._set_term(view.at, view.term)
         self._note_step_down(view)
@@ -209,7 +218,9 @@ class Roles:
 
     def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
         """Return (start, end, (state, term)) of a node within the interval, as far as known."""
-        return self.nodes[node].between(start, min(end, self.known_until or start)) if node in self.nodes else []
+        if node not in self.nodes:
+            return []
+        return self.nodes[node].between(start, min(end, self.known_until or start))
 
     def leader_changes(self, start: float, end: float) -> tuple[LeadershipStart, ...]:
         """Return the leader changes within the interval, without the first leader seen."""
