@@ -22,6 +22,7 @@ from confman_tui.presentation.page import (
     NO_TABLE,
     Badge,
     Headline,
+    NoteWeight,
     OtherViolation,
     Remark,
     ResultPage,
@@ -90,7 +91,7 @@ def _remarks(result: HuntResult) -> list[Remark]:
             remarks += _remarks_on(violation)
         else:
             remarks += remarks_of([reason], (), RemarkContext())
-    remarks += [Remark(_KIND, "note", text) for text in _notes(result)]
+    remarks += _notes(result)
     return remarks
 
 
@@ -122,7 +123,7 @@ def _other_violations(result: HuntResult) -> Iterator[OtherViolation]:
             shown_findings.append(seen.violation.finding)
             remarks += _remarks_on(seen.violation)
         if seen.shown_trial is not result.shown_trial:
-            remarks += [Remark(_KIND, "note", text) for text in _notes_on_violation(seen)]
+            remarks += _notes_on_violation(seen)
         yield OtherViolation(
             title=f"Also seen: {words.seen_text(seen)}",
             remarks=tuple(remarks),
@@ -131,28 +132,33 @@ def _other_violations(result: HuntResult) -> Iterator[OtherViolation]:
         )
 
 
-def _notes_on_violation(seen: SeenViolation) -> Iterator[str]:
+def _notes_on_violation(seen: SeenViolation) -> Iterator[Remark]:
     shown = seen.shown_trial
-    yield from shown.notes
+    for text in shown.notes:
+        yield _note(text, NoteWeight.OBSERVATION)
     if shown.setup.lose_unsynced and not seen.hunt.is_demo:
-        yield "if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out"
+        yield _note("if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out")
     first = seen.trials[0]
     if first.kept_data and not shown.kept_data:
-        yield f"the nodes' data of trial {first.number} is in {first.kept_data}"
+        yield _note(f"the nodes' data of trial {first.number} is in {first.kept_data}", NoteWeight.OBSERVATION)
 
 
-def _notes(result: HuntResult) -> Iterator[str]:
+def _note(text: str, weight: NoteWeight = NoteWeight.QUALIFIER) -> Remark:
+    return Remark(_KIND, "note", text, weight=weight)
+
+
+def _notes(result: HuntResult) -> Iterator[Remark]:
     hunt = result.hunt
     if hunt.skipped:
-        yield words.skipped_text(hunt)
+        yield _note(words.skipped_text(hunt))
     busy_machine = words.busy_machine_text(hunt)
     if busy_machine:
-        yield busy_machine
+        yield _note(busy_machine)
     if result.main is not None:
         yield from _notes_on_violation(result.main)
     ended_at_violation = result.main is not None and not hunt.keep_going
     if result.counted_trials and not ended_at_violation:
-        yield from _notes_on_coverage(result)
+        yield from map(_note, _notes_on_coverage(result))
 
 
 def _notes_on_coverage(result: HuntResult) -> Iterator[str]:

@@ -390,8 +390,8 @@ class ResultPage:
     def brief(self, details_in: str) -> ResultPage:
         """Return the folded page without its details and passed checks. ``details_in`` says where they are, such as
         ``--verbose``."""
-        folded = self.folded()
         footer = (*self.footer, *self.brief_caveats)
+        folded = self.folded("" if footer else details_in)  # a footer ends with that pointer
         return replace(
             folded,
             warnings=tuple(_with_brief_evidence(warning, details_in) for warning in folded.warnings),
