@@ -16,6 +16,7 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultDuration
+from confman_tui.session.cleanup import impaired_nodes_text
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.odd_servers import free_port
@@ -203,8 +204,9 @@ def test_after_the_drill_a_keys_kill_is_not_undone_without_a_question(cluster):
 def test_the_exit_starts_the_node_once_it_has_ended_and_knows_its_pid(cluster, fault):
     injector, permit = permitted(cluster, fault)
     injector.inject(permit.kind, cluster.node, "drill", time_limit=LONG, permit=permit)
+    assert "is being restored" in impaired_nodes_text(injector)
     assert cluster.control.close() == ()
-    assert cluster.control.restarter.started[cluster.node].pid == cluster.new_pid()
+    assert f"has the new pid {cluster.new_pid()}" in impaired_nodes_text(injector)
 
 
 def test_if_the_program_hangs_the_guard_starts_the_node_and_the_late_undo_starts_no_second(cluster):

@@ -6,9 +6,12 @@ import pytest
 
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.presentation.building.election_sections import rounds_section
+from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.renderers.plain_text import section_lines
 from confman_tui.results.model import DrillRound
+from tests.support.pages import page_of
 from tests.support.pictured_elections import OLD, WINNER, event, plain_election
+from tests.support.result_samples import drill_of
 
 WHOLE = plain_election()
 WITHOUT_DETECTION = plain_election(events=(event(0.0, OLD, "fault", "fault", reason="kill"), event(0.7, WINNER, "win")))
@@ -50,6 +53,14 @@ def test_what_was_not_observed_is_unknown():
     assert "█" not in bar_line(wide, 2)
     assert bar_line(wide, 3).endswith(" unknown")
     assert bar_line(lines_of(rounds, 40), 2).endswith("▓ takeover unknown")
+
+
+def test_a_report_has_the_bars_between_the_verdict_and_the_tiles():
+    report = render_html([page_of(drill_of(rounds_of(WHOLE, WITHOUT_WRITE)))])
+    _, _, below_verdict = report.partition('class="verdicts"')
+    before_tiles, _, _ = below_verdict.partition('class="facts"')
+    assert "<title>voting 0.20 s</title>" in before_tiles
+    assert "1.20 + 0.20 + ?" in before_tiles
 
 
 @pytest.mark.parametrize("width", [40, 60, 80, 100, 200])

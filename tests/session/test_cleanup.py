@@ -102,7 +102,9 @@ def test_a_users_node_is_named_unless_its_fault_is_known_to_be_over(kind, state,
     injector = SimpleNamespace(
         log=log,
         fault_methods=FaultInjectionMethods(commands={FaultKind.RESTART: "start {port}"}),
+        external_nodes=None,
         is_guarded=lambda kind: True,
+        is_restart_permitted=lambda node: False,
         recovery_advice=lambda cycle: "advice",
     )
     assert impaired_nodes_text(injector).removeprefix(f"{A} ").partition(" (")[0] == said

@@ -157,7 +157,8 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
         await board.drawn()
         lines = [line for line in board.lines() if "▒▒▒" in line]
         assert len(lines) == 3
-        assert all("1.62 s" in line for line in lines)
+        assert all("? + ? + " in line for line in lines)
+        assert len({line.count("▒") for line in lines}) == 1
         assert any("▒ detection and voting" in line and "█ takeover" in line for line in board.lines())
 
 
