@@ -236,12 +236,15 @@ def pace_remarks(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) 
     """Yield a note if think time or a fixed rate has set a throughput. The capacity search takes a single scenario."""
     labels = labels or [result.name for result in results]
     if text := pace_text(results, labels):
-        advice = limit_advice(f"`{PROGRAM} {CAPACITY}`") if len(results) == 1 else ""
+        advice = f"`{PROGRAM} {CAPACITY}` finds the limit" if len(results) == 1 else ""
         yield Remark(THINK_TIME, "note", text, advice)
 
 
-def limit_advice(capacity_search: str) -> str:
-    return f"{capacity_search} finds the limit"
+def with_capacity_key(note: Remark, key: str) -> Remark:
+    """Return a note that advises a capacity search with the dashboard's key for it, and any other as it is."""
+    if note.kind == THINK_TIME and note.advice:
+        return replace(note, advice=f"{key} on the dashboard finds the limit")
+    return note
 
 
 def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:

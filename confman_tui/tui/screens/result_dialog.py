@@ -19,12 +19,11 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.presentation.building.remarks import limit_advice
+from confman_tui.presentation.building.remarks import with_capacity_key
 from confman_tui.presentation.graphs.graph import Graph
 from confman_tui.presentation.page import OtherViolation, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
-from confman_tui.results.pacing import THINK_TIME
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
@@ -117,7 +116,7 @@ class ResultDialog(Dialog[None]):
         """Return the page folded until enter is pressed, and without diagnostics; with ``--verbose``, whole."""
         host = cast(DialogHost, self.app)
         if key := host.shown_key("capacity"):
-            page = replace(page, notes=tuple(_with_capacity_key(note, key) for note in page.notes))
+            page = replace(page, notes=tuple(with_capacity_key(note, key) for note in page.notes))
         if host.is_verbose:
             return page
         page = page.without_diagnostics()
@@ -141,12 +140,6 @@ class ResultDialog(Dialog[None]):
 def text_block(*sentences: tuple[str, Tone]) -> Table:
     """Return (sentence, tone) pairs as a table without headings."""
     return Table.of_pairs("", *(("", sentence, tone) for sentence, tone in sentences))
-
-
-def _with_capacity_key(note: Remark, key: str) -> Remark:
-    if note.kind == THINK_TIME and note.advice:
-        return replace(note, advice=limit_advice(f"{key} on the dashboard"))
-    return note
 
 
 def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> Block:
