@@ -26,6 +26,8 @@ from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric
 from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic
 from confman_tui.results.number import Number, format_number
+from confman_tui.settings.command_table import CAPACITY
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.wording.check_prefix import with_check_prefix
 
 Status = Literal["failed", "inconclusive", "warning", "note", "passed"]
@@ -38,6 +40,7 @@ STATUS_MARKS: dict[Status, tuple[str, Tone]] = {
 }
 """The glyph and tone of each status, from worst to best."""
 REPEAT_TITLE = "To repeat it"
+CAPACITY_ADVICE = f"`{PROGRAM} {CAPACITY}` finds the limit"
 MAX_FIRST_LINE_WIDTH = 80
 MAX_NOTES = 3
 
@@ -377,6 +380,12 @@ class ResultPage:
             notes=tuple(note.in_short() for note in self.main_notes),
             folded_hint=f"{opened_by} shows {' and '.join(left_out)}" if left_out and opened_by else "",
         )
+
+    def with_capacity_key(self, key: str) -> ResultPage:
+        """Return the page for the TUI, where a key starts the capacity search."""
+        advice = f"{key} on the dashboard finds the limit"
+        notes = [replace(note, advice=advice) if note.advice == CAPACITY_ADVICE else note for note in self.notes]
+        return replace(self, notes=tuple(notes))
 
     def without_diagnostics(self) -> ResultPage:
         """Return the page as it is shown without ``--verbose``: with all details of the result, but without those that

@@ -20,7 +20,7 @@ from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import evidence_beside_example, expected_reads_text, shown_finding
-from confman_tui.presentation.page import NO_TABLE, STATUS_MARKS, NoteWeight, Remark, Status
+from confman_tui.presentation.page import CAPACITY_ADVICE, NO_TABLE, STATUS_MARKS, NoteWeight, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.presentation.tables.node_work import busy_applying_note, node_timings_note
@@ -29,8 +29,6 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.pacing import THINK_TIME, pace_text
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import VerdictReason, finding_label, label_of
-from confman_tui.settings.command_table import CAPACITY
-from confman_tui.settings.setting import PROGRAM
 from confman_tui.wording.base import in_brackets
 from confman_tui.wording.finding_text import short_finding_text
 
@@ -236,15 +234,8 @@ def pace_remarks(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) 
     """Yield a note if think time or a fixed rate has set a throughput. The capacity search takes a single scenario."""
     labels = labels or [result.name for result in results]
     if text := pace_text(results, labels):
-        advice = f"`{PROGRAM} {CAPACITY}` finds the limit" if len(results) == 1 else ""
+        advice = CAPACITY_ADVICE if len(results) == 1 else ""
         yield Remark(THINK_TIME, "note", text, advice)
-
-
-def with_capacity_key(note: Remark, key: str) -> Remark:
-    """Return a note that advises a capacity search with the dashboard's key for it, and any other as it is."""
-    if note.kind == THINK_TIME and note.advice:
-        return replace(note, advice=f"{key} on the dashboard finds the limit")
-    return note
 
 
 def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:

@@ -8,7 +8,6 @@ filled again if its data or its width has changed.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import replace
 from itertools import zip_longest
 from typing import ClassVar, cast, get_args
 
@@ -19,7 +18,6 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.presentation.building.remarks import with_capacity_key
 from confman_tui.presentation.graphs.graph import Graph
 from confman_tui.presentation.page import OtherViolation, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.renderers import plain_text as text
@@ -116,7 +114,7 @@ class ResultDialog(Dialog[None]):
         """Return the page folded until enter is pressed, and without diagnostics; with ``--verbose``, whole."""
         host = cast(DialogHost, self.app)
         if key := host.shown_key("capacity"):
-            page = replace(page, notes=tuple(with_capacity_key(note, key) for note in page.notes))
+            page = page.with_capacity_key(key)
         if host.is_verbose:
             return page
         page = page.without_diagnostics()
