@@ -1,4 +1,8 @@
-"""Lists the commands that a drill (a series of leader faults) or a fault schedule will run, for confirmation."""
+"""Lists the commands that a drill (a series of leader faults) or a fault schedule will run, for confirmation.
+
+Each fault has an *undo*, such as the restart after a kill. A schedule is a list of steps. Most inject a fault of their
+``kind``; the steps ``revive``, which undoes faults, and ``end`` have no kind.
+"""
 
 from __future__ import annotations
 
@@ -48,8 +52,11 @@ def restart_order(injector: FaultInjector) -> list[str]:
 
 
 def check_possible_targets(injector: FaultInjector, kind: FaultKind, nodes: Sequence[str]) -> list[str]:
-    """Return the warnings of `FaultInjector.check_signal` for a fault on any one of these nodes. Raises
-    NotTheNodeError if it is refused on all; otherwise a node is refused only when its turn comes."""
+    """Return warnings on what else a signal may reach, for a fault that may hit any one of these nodes.
+
+    Raises NotTheNodeError if every process that was found may be a tunnel or proxy instead of a node. If only some
+    may be, the fault is refused later, when it is such a node's turn.
+    """
     warnings = []
     refusals = []
     for node in nodes:

@@ -137,7 +137,8 @@ def is_known_forwarder(process: psutil.Process) -> bool:
 
 
 def only_relays(process: psutil.Process) -> bool:
-    """Return whether the process is seen to have opened connections to others, and to store nothing."""
+    """Return whether the process is seen to have opened connections to others, and to store nothing. Only Linux
+    shows whether a process writes its files."""
     with suppress(*PROCESS_ERRORS):
         sockets = _Sockets.of(process)
         has_connected = bool(sockets.links) and not sockets.has_only_clients
@@ -217,7 +218,8 @@ def _is_linked_like_a_node(node: str, sockets: Mapping[str, _Sockets], owners: M
     if not links_to_nodes:
         return False
 
-    # A tunnel to a listed node only opens connections, and all to one port. Of two nodes, one may look the same.
+    # A tunnel to a listed node accepts no connection from a node, and opens all of its own to one port. If there are
+    # only two nodes, a real one may look the same, so any link counts then.
     is_called = any(local_port in own.ports for local_port, _ in links_to_nodes)
     remote_ports = {remote_port for _, remote_port in links_to_nodes}
     return is_called or len(remote_ports) > 1 or len(sockets) == 2

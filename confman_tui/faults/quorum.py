@@ -26,6 +26,7 @@ def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
     view = log.view
     reasons = {}
     for node in view.nodes:
+        # Without a leader, `why_behind` has a reason for every node. Only those that don't respond are listed then.
         if view.leader is None and node.state not in NO_RESPONSE_STATES:
             continue
         if why := why_behind(view, node):
@@ -73,15 +74,17 @@ def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
     """Return why this fault may leave no quorum, as part of a sentence; empty if the fault is safe."""
     already_away = any(cycle.fault.kind.removes_node for cycle in log.awaiting_undo(node))
     membership = log.view.membership
-    if not (kind.removes_node or kind.takes_amount) or already_away or not membership.may_vote(node):
+    worsens_links = kind.takes_amount  # a delay, or a share of lost messages
+    if not (kind.removes_node or worsens_links) or already_away or not membership.may_vote(node):
         return ""
     if membership.unreadable:
         return f"the quorum is unknown, since {_unreadable_text(membership)}"
     if leader := log.view.unidentified_leader:
         return f"the leader ({line(leader, 200)}) matches no endpoint, so the voters are unknown"
-    # Worse links may take a voter out. Where none can ever be spared, it is enough that all of them work.
-    stays = kind.takes_amount and membership.voter_count == membership.quorum
-    lost_endpoint = "" if stays else node
+    # Worse links may take a voter out, so the node normally counts as lost. But a cluster of one or two voters can
+    # never spare one. There, such a fault is allowed if all voters work now.
+    still_counts = worsens_links and membership.voter_count == membership.quorum
+    lost_endpoint = "" if still_counts else node
     return quorum_risk_without(log.health.assess(log.view), lost_endpoint, unavailable_endpoints(log))
 
 

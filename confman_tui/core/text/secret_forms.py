@@ -29,8 +29,8 @@ _SETTING_NAME = re.compile(
     r"|period|seconds|secs|minutes|ms|size|length|bytes|bits|count|limit|cost|rounds|enabled?|disabled?|required|type"
     r"|mode|method|algorithm|file|path|dir|sock|socket|initial.cluster.token)$"
 )
-"""Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which say how credentials or keys are handled. etcd's cluster
-token is a name, which those of its members often contain."""
+"""Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which only say how credentials or keys are handled. etcd's
+``initial-cluster-token`` is no secret either: it names the cluster, and the members' names often contain it."""
 _LOGIN_NAME = re.compile(r"(?i)(?:^|[_.-])(?:u|user)$")
 """The value of these may be ``name:password``."""
 
@@ -199,8 +199,11 @@ def secrets_in_variables(variables: Mapping[str, str]) -> set[str]:
 
 
 def remember_inherited(variables: Mapping[str, str]) -> None:
-    """Remember the secrets in inherited variables. A value that only its variable's name points to is a suspect, unless
-    the variable is known to hold a credential. Each process that reads other programs' text calls this."""
+    """Have the secrets in inherited variables hidden from now on. Each process that reads others' text calls this.
+
+    If only a variable's name suggests a secret, and it is not one of `SECRET_VARIABLES`, its value is a "suspect". A
+    suspect is hidden in other programs' text and in commands, but not in our own labels, endpoints and paths.
+    """
     credentials = {name: text for name, text in variables.items() if name in SECRET_VARIABLES}
     remember(secrets_in_variables(credentials))
     remember(secret for text in variables.values() for secret in secrets_in_text(text))

@@ -1,4 +1,8 @@
-"""The result of a diagnosis."""
+"""The result of diagnosing an election, or a write downtime during which the leader stayed.
+
+A diagnosis has *symptoms*, which were observed, and *causes*. It names a single cause only if there is direct evidence
+for it. Otherwise it lists the usual causes of such symptoms, and ends that list with `DiagnosedCause.OTHER`.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +13,7 @@ from confman_tui.elections.events import UnusualLine
 
 
 class DiagnosedCause(StrEnum):
-    """The manual's page on elections says which evidence each needs in order to stand alone."""
+    """The manual's page on elections says which evidence a cause needs in order to be named as the only one."""
 
     FAULT = "fault"
     LEADER_ENDED = "leader_ended"
@@ -35,30 +39,38 @@ class DiagnosedCause(StrEnum):
 
 
 class SymptomKind(StrEnum):
-    """What was observed. `text.of_symptoms` has the sentence of each, which shows what its ``value`` is."""
+    """What was observed. `elections.text.of_symptoms` words each kind, which shows what its ``value`` is."""
 
     FAULT = "fault"
     ALL_DOWN = "all_down"
     REFUSED = "refused"
+    """The leader refused connections."""
     LOGGED_SHUTDOWN = "logged_shutdown"
     SEALED = "sealed"
+    """The leader reported that it was sealed, the state in which a Vault node runs but can't read its data."""
     REMOVED = "removed"
     SILENT = "silent"
+    """The leader did not respond to polls."""
     USED_NO_CPU = "used_no_cpu"
     RAN_WHILE_SILENT = "ran_while_silent"
+    """The leader's process wrote to its log or used CPU while it was silent, or while it refused connections."""
     SERVED_METRICS = "served_metrics"
     FAILED_WRITE = "failed_write"
     DISK_FULL = "disk_full"
     DEFRAGMENTED = "defragmented"
     LOGGED_TIMEOUT = "logged_timeout"
+    """A follower logged an election timeout."""
     STEPPED_DOWN = "stepped_down"
     KEPT_LEADING = "kept_leading"
+    """The leader stayed, but acknowledged no write. The value is the length of that downtime."""
     LOGGED_HANDOVER = "logged_handover"
     UNAWARE = "unaware"
+    """The old leader ran on without hearing of its successor."""
     LEADERLESS = "leaderless"
     FAILED_ATTEMPTS = "failed_attempts"
     NO_REPLY = "no_reply"
     AWAY = "away"
+    """A member other than the leader was down, silent, or did not follow a leader."""
     HIGHER_TERM = "higher_term"
     SLOW_FSYNC = "slow_fsync"
     SLOW_APPLY = "slow_apply"
@@ -71,6 +83,7 @@ class SymptomKind(StrEnum):
     NOT_SAVED = "not_saved"
     NONE_RESPONDED = "none_responded"
     NOT_OF_RAFT = "not_of_raft"
+    """The downtime's writes did not wait for the leader: they were refused, for example, or never reached it."""
     # Only diagnoses that 0.9.0 saved have these.
     HANDOVER = "handover"
     SLOW_HEARTBEAT = "slow_heartbeat"
@@ -86,17 +99,21 @@ class Symptom:
     value: float | None = None
     """Seconds, cores, a term or a count; None if the kind has none, or what it measures has not ended."""
     usual: float | None = None
+    """What ``value`` is at other times, for comparison."""
 
 
 @dataclass(frozen=True, slots=True)
 class ElectionDiagnosis:
-    """One cause that has direct evidence, or else the usual causes of what was seen. Those of 0.9.0 lack ``other``."""
+    """One cause that has direct evidence, or else the usual causes of what was seen.
+
+    In diagnoses that version 0.9.0 saved, a list of usual causes does not end with `DiagnosedCause.OTHER`.
+    """
 
     causes: tuple[DiagnosedCause, ...]
     node: str | None = None
     """The node that the one cause is about."""
     evidence: tuple[Symptom, ...] = ()
-    """It begins with what happened to the leader."""
+    """The first symptom says what happened to the leader."""
     leader: str | None = None
     """The node that led before."""
     unusual_lines: tuple[UnusualLine, ...] = ()
@@ -120,6 +137,8 @@ class ElectionDiagnosis:
 
     @property
     def rules_out_transfer(self) -> bool:
+        """Whether the election is known not to be a leadership transfer. That takes another proven cause, or a symptom
+        that a transfer does not have: an election timeout, or an old leader that did not hear of its successor."""
         if self.is_unknown or {DiagnosedCause.TRANSFER, DiagnosedCause.LEADER_LEFT}.intersection(self.causes):
             return False
         return self.only_cause is not None or self.symptom(SymptomKind.LOGGED_TIMEOUT, SymptomKind.UNAWARE) is not None
@@ -130,6 +149,8 @@ class ElectionDiagnosis:
         if self.only_cause is not None:
             return self.only_cause
         seen = self.evidence[0].kind if self.evidence else None
+        # A leader that served its metrics was not wholly unresponsive. And one whose process ran while it refused
+        # connections had not ended: a firewall may have rejected them.
         if seen is SymptomKind.SILENT and self.symptom(SymptomKind.SERVED_METRICS) is None:
             return DiagnosedCause.LEADER_SILENT
         if seen is SymptomKind.REFUSED and self.symptom(SymptomKind.RAN_WHILE_SILENT) is None:
@@ -142,7 +163,8 @@ class ElectionDiagnosis:
         return self.certain_cause.label
 
     def with_downtime(self, seconds: float) -> ElectionDiagnosis:
-        """Return the diagnosis of a write downtime with the length that is reported for it."""
+        """Return a copy whose `SymptomKind.KEPT_LEADING` symptom lasts ``seconds``, so that the diagnosis of a write
+        downtime states the same length as the downtime beside which it is shown."""
         kept_leading = self.symptom(SymptomKind.KEPT_LEADING)
         evidence = (replace(seen, value=round(seconds, 3)) if seen is kept_leading else seen for seen in self.evidence)
         return replace(self, evidence=tuple(evidence))

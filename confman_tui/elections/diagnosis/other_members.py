@@ -5,8 +5,12 @@
 - `broken_links`: did the followers fail to elect a leader, although they responded to us?
 
 All answers come from a `Course`, which has each node's polls as `Stretch`es: periods in which the polls showed the
-same `Standing`, such as "follows" or "down". Times are seconds since the origin of the leader's loss, and ``inf``
-means that something was not seen to happen.
+same `Standing`, such as "follows" or "down". ``course.leader`` is the old leader, ``course.loss.term`` its term (None
+if the system reports no terms), and ``course.habits`` says how this system is known to behave.
+
+Times are seconds since the old leader was last seen to work, and ``inf`` means that something was not seen to happen.
+``successor_s`` is when the cluster had a leader again. The old leader was *deposed* (``deposed_s``) then or when it
+stepped down, whichever came first.
 """
 
 from __future__ import annotations
@@ -35,7 +39,7 @@ def missing_quorum(course: Course, at_s: float) -> tuple[Symptom, ...]:
 
 
 def _was_away(course: Course, node: str, at_s: float) -> bool:
-    """Return whether the node was down at this time, or in a long silence that was its own."""
+    """Return whether the node was down at this time, or in a long silence that did not affect the leader too."""
     polled_s = at_s + SAME_MOMENT_S
     since_s = course.failing_since(node, polled_s)
     if since_s == inf:
@@ -53,6 +57,7 @@ def _was_away(course: Course, node: str, at_s: float) -> bool:
 
 def returning_member(course: Course) -> tuple[Symptom, ...]:
     """Return the absence of the one member that may have deposed the leader, and its higher term if that was seen."""
+    # With pre-votes, a term begins only when a majority agrees, so a lone member can't depose a leader.
     if course.habits.always_pre_votes or course.deposed_s == inf:
         return ()
     step_down = course.logged_step_down
@@ -206,8 +211,8 @@ def _is_quorum_leaderless(course: Course, at_s: float, in_old_term: bool) -> boo
 
 
 def _leaderless_stretch(course: Course, node: str, at_s: float) -> Stretch | None:
-    """Return the follower's stretch at this time, if it had no leader then. Over slow links, the last heartbeats of a
-    leader that has stepped down make it follow that leader again."""
+    """Return the follower's stretch at this time, if it had no leader then. Following a leader that has stepped down
+    counts as having none: over slow links, that leader's last heartbeats may arrive after the follower gave it up."""
     stretches = course.stretches(node, 0.0, at_s)
     if not any(stretch.standing is Standing.NO_LEADER for stretch in stretches):
         return None
@@ -241,7 +246,8 @@ def broken_links(course: Course) -> tuple[Symptom, ...]:
     length_s = round(leaderless_together_s(course), 3) if course.successor_s < inf else None
     symptoms = []
     if course.habits.always_pre_votes:
-        # A higher term shows a pre-vote that passed. Such candidates can fail for long, with sound links.
+        # Only the time in the old term counts here. A higher term shows that a pre-vote has passed, and candidates
+        # can then fail for a long time although the links work.
         if together_s > timeout_s:
             symptoms.append(Symptom(SymptomKind.LEADERLESS, value=length_s))
         return (*symptoms, *_mutual_silence(course))

@@ -25,6 +25,7 @@ PARSERS: tuple[type[LogParser], ...] = (EtcdParser, HashiCorpParser, DotNextPars
 KEYWORDS = tuple(keyword for parser in PARSERS for keyword in parser.keywords)
 MAX_EVENT_LINE_CHARS = 300
 _NEED_ANOTHER_NODE = (ElectionEventKind.VOTE, ElectionEventKind.REJECTION, ElectionEventKind.FOLLOW)
+"""Events of these kinds are dropped if their peer is the node itself, as in a candidate's vote for itself."""
 
 
 class _UnresolvedEvent(NamedTuple):
@@ -38,6 +39,7 @@ class RaftLogReader:
 
     def __init__(self, nodes: Sequence[str]) -> None:
         self._prototypes = [parser() for parser in PARSERS]
+        """Each node's parsers are made from these, so that a library's parsers can share what they learn."""
         self._parsers: dict[str, list[LogParser]] = {}
         self._given_names: Mapping[str, Collection[str]] = {}
         for node in nodes:
@@ -55,13 +57,13 @@ class RaftLogReader:
             self.add_node(node)
 
     def assume_leader(self, node: str, leader: str) -> None:
-        """See `LogParser.assume_leader`."""
+        """Tell the node's parsers who its leader is, since a log that is read from its middle may not say so."""
         for parser in self._parsers[node]:
             parser.assume_leader(leader, is_self=leader == node)
 
     def read(self, lines: Iterable[NodeLogLine]) -> list[LoggedEvent]:
-        """Return the events of the lines, of which each node's must be in the order of its log. An event may be that
-        of an earlier batch's line, whose meaning has only now become clear."""
+        """Return the events in the lines. Each node's lines must be in the order of its log. An event may belong to a
+        line of an earlier batch, whose meaning has only now become clear."""
         return [event for _, event in self.read_with_lines(lines)]
 
     def read_with_lines(self, lines: Iterable[NodeLogLine]) -> list[tuple[NodeLogLine, LoggedEvent]]:
@@ -158,6 +160,8 @@ class RaftLogReader:
 
 
 def _uncertainty_s(line: NodeLogLine) -> float:
+    """Return how much earlier than ``line.at`` the line may have been logged. A line without a timestamp of its own
+    is dated by the poll of the log that found it."""
     if line.uncertainty_s or time_of(line.text) is not None:
         return line.uncertainty_s
     return LOG_POLL_INTERVAL_S  # a saved line does not tell how long its poll took

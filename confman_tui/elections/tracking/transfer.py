@@ -9,6 +9,8 @@ successor that leads sooner than that is evidence of one. There are two forms:
 Several handovers can pass between two polls. They are then one transfer of several terms (``rounds``), perhaps back
 to the same node. Two other things also raise the term, and must be ruled out: a vote without a winner, which takes an
 election timeout, and a member that campaigns alone, which does not follow the leader meanwhile.
+
+A poll has the time at which it was ``sent`` and ``answered``, and is ``ready`` if its node knew a leader.
 """
 
 from __future__ import annotations
@@ -43,7 +45,9 @@ def transfer_evidence(evidence: ElectionEvidence, election: Election, *, is_hand
     if election.rounds < min_rounds:
         return ""
     if fault is not None and (fault.command is None or not fault.kind.ends_process):
-        return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
+        # Our own SIGKILL, a pause and a cut link leave no chance to hand over. Only a fault that ends the process
+        # with a ``command`` may do so: that is our SIGTERM, or the user's command for a stop or a kill.
+        return ""
 
     polls = [poll for poll in evidence.responses.polls if poll.sent >= evidence.leading_since]
     change = _leader_change(evidence, polls, election.term_before or 0)
@@ -104,8 +108,12 @@ def _leader_change(evidence: ElectionEvidence, polls: Sequence[Poll], old_term: 
 
 
 def _downtime_s(evidence: ElectionEvidence, election: Election, change: _LeaderChange, *, is_handed_on: bool) -> float:
-    """Return the write downtime that may be an election timeout. In a series of handovers, that is only the part before
-    the new term: each drops the writes that the previous leader has forwarded, which then hang."""
+    """Return the part of the write downtime that may have been an election timeout.
+
+    In a series of handovers, that is only the part before the new term, because each handover drops the writes that
+    the previous leader has forwarded, and those then hang. The election is part of a series if another handover
+    followed it, if it took several terms, or if the old leader had only just taken over.
+    """
     downtime_s = election.without_writes_s or 0.0
     has_led_briefly = evidence.lost_at - evidence.leading_since < LONG_SILENCE_S
     if is_handed_on or election.rounds > 1 or has_led_briefly:
@@ -115,7 +123,8 @@ def _downtime_s(evidence: ElectionEvidence, election: Election, change: _LeaderC
 
 
 def _is_series_of_handovers(evidence: ElectionEvidence, election: Election, change: _LeaderChange) -> bool:
-    """Return whether the winner had followed the old leader, and no election timeout fits between the leaders."""
+    """Return whether several terms passed by handovers alone: no fault was injected, the winner responded to all its
+    polls, and no election timeout fits between the moments at which some leader was seen."""
     since = max(evidence.leading_since, evidence.campaigned_at - evidence.look_back_s)
     polls = [poll for poll in evidence.responses.polls if since <= poll.sent <= evidence.successor_served_at]
     of_winner = [poll for poll in polls if poll.node == election.new_leader]
@@ -145,7 +154,8 @@ def _port_closed_at(evidence: ElectionEvidence, polls: Iterable[Poll], since: fl
 def _handed_over_at_shutdown(
     evidence: ElectionEvidence, change: _LeaderChange, closed_at: float, fault: Fault | None
 ) -> bool:
-    # After our own stop a handover is expected, and may be slow on a busy machine.
+    """Return whether a leader that closed its port at ``closed_at`` handed over, instead of being timed out."""
+    # If we stopped the node ourselves, a handover is expected, and may be slow on a busy machine.
     patience_s = MAX_TRANSFER_S if fault is not None and fault.kind is FaultKind.STOP else _HANDOVER_S
     followers_waited = change.old_term_seen_at > closed_at + patience_s
     # etcd closes its client port first, and keeps leading until the open requests have ended.
@@ -173,5 +183,6 @@ def _wrote_throughout(evidence: ElectionEvidence, since: float) -> bool:
 
 
 def _sent_during_old_leadership(poll: Poll, evidence: ElectionEvidence) -> bool:
-    """Return whether the poll lies well within that time. A late response may show the successor's own campaign."""
+    """Return whether the poll lies well within the old leader's tenure. A response near its end may already show the
+    successor's own campaign."""
     return evidence.leading_since + _LEADERLESS_S < poll.sent and poll.answered < evidence.campaigned_at - _LEADERLESS_S
