@@ -2,8 +2,8 @@
 
 Each operation becomes one `RECORD` of fixed size, in which a number stands for its node and for its key's prefix.
 The log is divided into "parts": each namespace has one for the writes that the durability check reads back, and one
-for all other operations. A part is a list of "chunks" of records. Its last chunk is open, and in memory; when that
-is full, it moves to the `SpillFile`.
+for all other operations. (That check reads the written keys after a run, to find lost writes.) A part is a list of
+"chunks" of records. Its last chunk is open, and in memory; when that is full, it moves to the `SpillFile`.
 
 Since records have a fixed size, the slice ``chunk[offset::RECORD.size]`` has one byte of each, such as its outcome.
 With such a "column", operations are counted and chunks are skipped without unpacking anything.
@@ -226,7 +226,7 @@ class OperationLog:
             if not any(byte in column for byte in byte_values):
                 continue
             for record in RECORD.iter_unpack(data):
-                if record[offset] not in byte_values:
+                if record[offset] not in byte_values:  # the first fields are single bytes, so an offset is an index
                     continue
                 kind, outcome, prefix, digits, node, value, start, end, client, revision = record
                 if prefix == _LITERAL_KEY_PREFIX:

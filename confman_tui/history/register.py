@@ -1,4 +1,8 @@
-"""Operations on registers: separate keys, each overwritten by one writer with increasing values."""
+"""Operations on registers, which are checked for linearizability.
+
+In a run, the registers are a few separate keys, each overwritten by one writer with increasing values. A history from
+a file may also repeat values, and have compare-and-swaps, whose expected value is in `Operation.revision`.
+"""
 
 from __future__ import annotations
 
@@ -91,5 +95,5 @@ def apply_to_register(state: int, operation: Operation) -> tuple[bool, int]:
 
 
 def writer_of(key: str) -> str:
-    """Return what the keys of one `RegisterWorkload` share."""
+    """Return the prefix that identifies a key's writer: all keys of one `RegisterWorkload` share it."""
     return key.rpartition("-")[0]

@@ -1,4 +1,10 @@
-"""A hunt of ``confman-tui hunt``: the trials from which everything else follows."""
+"""The record of one ``confman-tui hunt``, from which its result and its page are computed.
+
+A hunt looks for *violations*, such as lost data. It consists of *trials*, each an ordinary run on a new cluster. In
+the *search*, each trial injects a *pattern*: a named or a random schedule of faults. After a violation, further trials
+*shrink* the failing *setup*: they leave out faults and operations to find the smallest one that still fails. A trial
+*counts* unless something kept it from testing the store, such as a full disk.
+"""
 
 from __future__ import annotations
 
@@ -34,14 +40,14 @@ class ViolationKind(StrEnum):
 class Violation(msgspec.Struct, frozen=True):
     kind: ViolationKind
     finding: Finding
-    """In the words of its run's own page, which need the whole run."""
+    """Already worded as on its run's own page, because wording it needs the whole run, which a hunt does not keep."""
     advice: str = ""
     logged: tuple[Happening, ...] = ()
     """If the finding has no example: the first error and the first marked line of the nodes' logs."""
 
 
 class TrialSetup(msgspec.Struct, frozen=True, kw_only=True):
-    """All in which the trials of a hunt differ."""
+    """The settings that differ between the trials of a hunt."""
 
     faults: str
     """The value of ``--faults``."""
@@ -49,6 +55,7 @@ class TrialSetup(msgspec.Struct, frozen=True, kw_only=True):
     operations: tuple[str, ...]
     routing: str
     lose_unsynced: bool = False
+    """Whether a kill also drops the data that the node has not fsynced, as a power cut would."""
 
 
 class Happening(msgspec.Struct, frozen=True):
@@ -64,13 +71,14 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     pattern: str
     """The name of the pattern, ``random``, or empty while a violation is shrunk."""
     shrinks: ViolationKind | None = None
-    """The kind of violation that it shrinks; only set in a hunt that shrinks several."""
+    """The kind of violation that this trial shrinks, if the hunt shrinks several kinds. None in the search, and if the
+    hunt shrinks only one kind."""
     setup: TrialSetup
     started: float = 0.0
     seconds: float = 0.0
     run_id: str = ""
     command: tuple[str, ...] = ()
-    """The arguments of the ordinary run that it was, with the program's name."""
+    """The command line that repeats the trial as an ordinary run, beginning with the program's name."""
     command_needs: tuple[RepeatNeed, ...] = ()
     acknowledged_writes: int = 0
     other_writes: int = 0
@@ -86,7 +94,7 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     on_busy_machine: bool = False
     """Whether other programs filled this machine's CPU."""
     notes: tuple[str, ...] = ()
-    """With a violation, what happened to the nodes' files; else what its checks could not look at."""
+    """With a violation, what happened to the nodes' files. Without one, what the trial's checks could not look at."""
     happenings: tuple[Happening, ...] = ()
     """Only with a violation: its faults and elections, and the violation's time."""
     kept_data: str = ""
@@ -131,6 +139,7 @@ class Hunt(msgspec.Struct, frozen=True, kw_only=True):
     skipped: tuple[str, ...] = ()
     """The values of ``--skip``."""
     keep_going: bool = False
+    """Whether the search goes on after its first violation."""
     allowed_staleness: str = ""
     """Why stale reads are not a violation here; empty if they are one."""
     is_demo: bool = False

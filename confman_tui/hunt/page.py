@@ -3,6 +3,9 @@
 A hunt runs *trials*, each with a pattern of faults on a new cluster, until one shows a *violation* such as lost data.
 It then *shrinks* that trial to the smallest command that still fails. The page leads with the worst kind of violation
 (``result.main``) and that command. Other kinds (``result.others``) follow, and then the table of all trials.
+
+Of the trials that failed with a command, one is *shown*: the page takes its evidence from that trial. A violation's
+*example* lists the operations that prove it. With ``keep_going``, the search went on after its first violation.
 """
 
 from __future__ import annotations
@@ -238,7 +241,7 @@ def _verdict_cases(result: HuntResult) -> list[TestCase]:
     """Return a case for each failure of the hunt, or one case that passed."""
     failures = cases_of_failures(_KIND, result.verdict.reasons)
     if result.violation is not None:
-        # the violation fails the case that a hunt without one passes
+        # The violation's case takes the name of the one that a clean hunt passes, so that CI tracks them as one.
         details = (*failures[0].details, words.shrinking_text(result), shell_line(result.reproduce))
         failures[0] = replace(failures[0], name="no violation", details=details)
     return failures or [TestCase(_KIND, "no violation", message=words.tried_text(result))]
@@ -266,7 +269,7 @@ def _pattern_cases(result: HuntResult) -> Iterator[TestCase]:
 
 
 def log_table(logged: Sequence[Happening]) -> Table:
-    """Return what takes the example's place if a violation has no key."""
+    """Return the table of the nodes' log lines that is shown for a violation without an example."""
     if not logged:
         return NO_TABLE
     rows = [(f"{line.at_s:z.2f} s", "", line.text) for line in logged]

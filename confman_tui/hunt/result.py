@@ -1,4 +1,8 @@
-"""The result of a hunt: its violation, the command that repeats it, and its verdict."""
+"""The result of a hunt: its violation, the command that repeats it, and its verdict.
+
+A hunt *searches* for a violation with trials of various patterns of faults, and then *shrinks* the failing trial's
+setup (see `hunt.model`). A trial *counts* unless its ``why_not_counted`` says why it proves nothing.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +25,7 @@ _CRASHED_AT_START = "a node crashed while the cluster started"
 
 @dataclass(frozen=True)
 class HuntResult:
-    """A hunt with what follows from its trials. It depends on them alone, so a saved one reads the same."""
+    """What follows from a hunt's record. It depends on nothing else, so a saved hunt gives the same result."""
 
     hunt: Hunt
 
@@ -36,7 +40,7 @@ class HuntResult:
 
     @cached_property
     def main(self) -> SeenViolation | None:
-        """That kind with the setup of the final command."""
+        """The worst kind of violation, with the smallest setup that has shown it; None without a violation."""
         if self.kind is None or self.hunt.smallest is None:
             return None
         seen = SeenViolation(self.hunt, self.kind, self.hunt.smallest)
@@ -66,7 +70,7 @@ class HuntResult:
 
     @property
     def counted_trials(self) -> list[HuntTrial]:
-        """The trials of the search that show something."""
+        """The trials of the search that count, with or without a violation. Those of the shrinking are left out."""
         return [trial for trial in self.hunt.search_trials if not trial.why_not_counted]
 
     @property
@@ -93,7 +97,7 @@ class HuntResult:
                 findings.append(trouble.as_warning())
             elif trouble.exit_code != EXIT_INTERRUPTED:
                 findings.append(trouble)
-        if self.hunt.keep_going:
+        if self.hunt.keep_going:  # otherwise the search was meant to end at the violation, and its gaps don't matter
             findings += self._findings_on_the_search()
         return verdict_of_reasons(reasons_of(findings))
 

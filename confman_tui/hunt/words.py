@@ -3,6 +3,9 @@
 A hunt first *searches*: each trial runs a named or a random pattern of faults on a new cluster. After a violation it
 *shrinks*: further trials leave out faults and operations, to find the smallest setup that still fails. A trial *counts*
 unless its ``why_not_counted`` says why it shows nothing.
+
+A `SeenViolation` is one kind of violation with one setup that has shown it. ``result.main`` is the worst kind with its
+smallest setup, and ``result.others`` are the other kinds. ``hunt.finding_trial`` first showed the worst kind.
 """
 
 from __future__ import annotations
@@ -89,6 +92,7 @@ def shrinking_text(result: HuntResult) -> str:
     runs = _runs_text(result.main)
     if result.kind is ViolationKind.CRASH_AT_START:
         return runs
+    # A trial without a pattern is one of the shrinking. It names the kind that it shrinks only if there are several.
     shrinking_trials = [trial for trial in hunt.trials if not trial.pattern and trial.shrinks in (None, result.kind)]
     if not shrinking_trials and result.main.setup == hunt.finding_trial.setup:
         return f"Not shrunk. {runs}"
@@ -105,12 +109,14 @@ def shrinking_text(result: HuntResult) -> str:
 
 def _runs_text(seen: SeenViolation) -> str:
     """Say how often a command has shown the violation. The text ends with a colon, since the command follows."""
+    failures_with_any_setup = len(seen.trials)
     if seen.kind is ViolationKind.CRASH_AT_START:
-        starts = counted(len(seen.hunt.trials), "start")
-        return f"Seen in {len(seen.trials)} of {starts}, before any load or fault. Repeat this until it fails:"
-    if len(seen.runs) > 1:
-        return f"This failed in {len(seen.failed_runs)} of {len(seen.runs)} runs:"
-    if len(seen.trials) > 1:
+        starts = counted(len(seen.hunt.trials), "start")  # every trial starts a cluster, whatever its setup
+        return f"Seen in {failures_with_any_setup} of {starts}, before any load or fault. Repeat this until it fails:"
+    runs_of_command = len(seen.runs)
+    if runs_of_command > 1:
+        return f"This failed in {len(seen.failed_runs)} of {runs_of_command} runs:"
+    if failures_with_any_setup > 1:
         return "Seen once with this command; not repeated:"
     return "Seen once; not repeated:"
 

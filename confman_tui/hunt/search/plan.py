@@ -2,7 +2,7 @@
 
 A *pattern* is a named schedule of faults. Of the patterns for a cluster of this size,
 
-- some are *left out*, because they can't work here (they need the relay, say);
+- some are *left out*, because they can't work here: some need the relay that cuts links between the nodes, say;
 - the others are *possible*. Random schedules are put together from their faults;
 - those of the possible ones that ``--pattern`` asks for and ``--skip`` spares are *planned*: each gets a trial.
 
@@ -70,7 +70,7 @@ _OF_EVERY_TRIAL: Flags = {"headless": True, "as-trial": True}
 _SHARE_LOSING_UNSYNCED = 0.3
 _VALUE_BYTES = 64
 _MIN_VALUE_BYTES = 8
-"""The size of the short form of a claim."""
+"""The size of the shortest value with which a run can claim its keys (`workloads.data.claims`)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +108,7 @@ class HuntPlan:
     @property
     def search_s(self) -> float:
         """The time after which no random trial begins."""
-        return self.settings.watch_s or DEFAULT_SEARCH_S
+        return self.settings.watch_s or DEFAULT_SEARCH_S  # ``watch_s`` is the value of --for
 
     @property
     def announcement(self) -> str:
@@ -183,7 +183,7 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}
     value_bytes = min(_VALUE_BYTES, system.facts.largest_value)
     if system.facts.largest_value < settings.payload_bytes:
-        flags["payload"] = str(value_bytes)  # for the tier's seeded keys
+        flags["payload"] = str(value_bytes)  # for the keys that are written before the load
     plan = HuntPlan(settings, hunt, possible, flags, _election_timeout_s(settings, system), value_bytes=value_bytes)
     if not (hunt.planned_patterns or plan.has_random_trials):
         raise UsageError("--skip leaves no pattern that can be tried on this cluster")
@@ -219,7 +219,7 @@ def _operations_of(system: System) -> list[str]:
 
 def flags_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> Flags:
     """Return the flags of ``hunt`` for the form's fields, which are named as flags. An empty ``launch`` is the demo
-    cluster. The flags that describe the dashboard's own cluster carry over if that is the one."""
+    cluster. If the form names the same cluster as the dashboard, the flags that describe that cluster carry over."""
     typed = {name: text.strip() for name, text in texts.items() if text.strip()}
     launch = typed.get("launch", "")
     is_own_cluster = launch == dashboard_flags.get("launch", "") and bool(launch or dashboard_flags.get("demo"))
@@ -232,7 +232,7 @@ def flags_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> Flags:
 
 def _refuse_unsuitable_settings(resolved: ResolvedSettings) -> None:
     settings = resolved.settings
-    if not settings.demo:
+    if not settings.demo:  # --launch sets it too
         raise UsageError(f"{PROGRAM} {HUNT} breaks the clusters that it tests, so it needs --launch or --demo")
     if settings.demo_nodes < MIN_NODES:
         raise UsageError(f"a hunt needs at least {MIN_NODES} nodes, so that one can fail; set --demo-nodes")

@@ -5,6 +5,8 @@ A trial ends in one of three ways:
 - It shows *violations*, such as lost data or a crash. It then keeps what happened, for the hunt's page.
 - It shows none, and *counts* as evidence that the store withstood its faults.
 - It shows none, but does not count, for example because too few writes were acknowledged; ``why_not_counted`` says why.
+
+``fresh`` is the `FreshRun` that started the cluster and saw its nodes' crashes. ``run`` is the result of its load.
 """
 
 from __future__ import annotations
@@ -44,10 +46,10 @@ _MAX_VIOLATION_TIMES = 2
 
 def concluded_trial(trial: HuntTrial, fresh: FreshRun, pause: Pause | None = None) -> HuntTrial:
     """Return the trial with what its run has shown. ``pause`` is set if this program stood still meanwhile."""
-    command = fresh.session.result
-    run = command.scenarios[0] if command.scenarios else None  # None if it ended before its load
+    session_result = fresh.session.result
+    run = session_result.scenarios[0] if session_result.scenarios else None  # None if it ended before its load
     names_in_run = run.node_names if run else {}
-    names = NodeNames({**fresh.node_names, **command.node_names, **names_in_run})
+    names = NodeNames({**fresh.node_names, **session_result.node_names, **names_in_run})
 
     taken_port = taken_port_in(fresh)
     full_disk = full_disk_in(fresh, run)
@@ -111,7 +113,8 @@ def _other_writes(run: ScenarioResult) -> int:
 def _violation(
     kind: ViolationKind, finding: Finding, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames
 ) -> Violation:
-    """Word the finding now, while its whole run is at hand. Violations of worse kinds are taken out of it."""
+    """Word the finding now, while its whole run is at hand. One finding can report several kinds of violation, such
+    as lost and diverged writes; the kinds that are worse than ``kind`` are then taken out of it."""
     narrowed = narrowed_to(kind, finding, names)
     if narrowed is not None:
         return Violation(kind, replace(narrowed, statements=()), advice_for_run(narrowed, run))
@@ -147,7 +150,7 @@ def _notes_on_files(run: ScenarioResult, violation: ViolationKind, names: NodeNa
     for finding in run.findings:
         if finding.check not in (UNSYNCED_DATA, NODE_DATA):
             continue
-        if violation is ViolationKind.CRASH:  # a demo node's exit reason says that it does not fsync
+        if violation is ViolationKind.CRASH:  # a demo node's exit reason already says that it does not fsync
             finding = _without_blame_on_demo(finding)
         if finding != POWER_CUT_KEPT_UNSYNCED:
             notes.append(f"{finding.check}: {finding_text(finding, names)}")
@@ -166,9 +169,10 @@ def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tu
     happenings = [Happening(0.0, f"{names(first_leader)} leads")] if first_leader else []
     happenings += _faults_of(run, names)
     for election in run.elections:
-        if election.new_leader is not None and not election.stalled:
+        if election.new_leader is not None and not election.stalled:  # after a stall, the old leader just goes on
             term = "" if election.term_after is None else f" in term {election.term_after}"
             happenings.append(Happening(elected_at(election) - started, f"{names(election.new_leader)} leads{term}"))
+    # The evidence is a timeline with a bar for each operation or period, of which some are flagged as the violation.
     bars = [bar for bar in violation.evidence.bars if bar.violation]
     happenings += (Happening(bar.start - started, f"✗ {bar.lane}: {bar.label}") for bar in bars[:_MAX_VIOLATION_TIMES])
     return tuple(sorted(happenings, key=lambda happening: happening.at_s))
