@@ -4,6 +4,9 @@ No method of Locust's runners is thread-safe. So each public method only puts a 
 engine's thread to carry it out. A long command, such as a run or the wait for workers, is a job: it gets a greenlet and
 a future, and there is only one at a time. Samples come back through a callback on the engine's thread.
 
+The *targets* are the leader and the other nodes to which users send their requests. A `TargetBoard` holds the current
+ones. It is thread-safe, so `Engine.set_targets` changes it directly.
+
 `_begin_run` chooses where the users are: on this thread (`Run`), in workers (`DistributedRun`), or in the processes of
 a locustfile (`LocustfileRun`). Call `prepare_locust` on the main thread first."""
 
@@ -154,7 +157,8 @@ class Engine:
         ended = not thread.is_alive()
         if ended:
             self._logs.remove()
-            # gevent keeps an ended thread's frame, and so this object, for ever. That must not include its callers.
+            # gevent keeps an ended thread's frame, and so this object, for ever. Drop what refers to our callers, so
+            # that those can be freed.
             self.on_trouble = lambda message: None
             self._master = None
             self._locustfile_run = None

@@ -4,6 +4,10 @@ A request may take several attempts, which share one deadline: after a redirect 
 rejected token it is sent again once the user has logged in. `confman_tui.clients.policy` decides which applies.
 Connecting counts towards the same deadline, and may end with another node (`confman_tui.load.rerouting`).
 
+"The polls" are the health checks that tell which node leads and which nodes are ready. Their latest result, the
+`Targets`, is in ``context.board.current``. ``context.balancer`` is set if the users choose their nodes as a client
+library would, by their own failures. ``Targets.balancers`` are something else: endpoints that are load balancers.
+
 Every request of the load passes through here. So the usual case, status 200 from a built-in system, returns before a
 `RequestPolicy` is made, and is not spread over further functions.
 """

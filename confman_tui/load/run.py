@@ -3,7 +3,10 @@
 Locust starts the users, and the run begins once they exist. Each reports its finished requests to the `Recorder`. Two
 greenlets run beside them: `_sample_each_second` closes the recorder's second, which `RunTotals` turns into a
 `SecondSample`, and `_tick` watches for lag and stalled requests. When the time is up, the count is reached or the run
-is stopped, the measured window ends, the requests in flight are waited for, and a last sample is taken."""
+is stopped, the measured window ends, the requests in flight are waited for, and a last sample is taken.
+
+The users share a `RunContext`. It has a ``schedule`` only in an open loop, where requests are due at a fixed rate, and
+a ``quota`` only if the run ends after a count of requests."""
 
 from __future__ import annotations
 
@@ -94,7 +97,7 @@ class Run(BaseRun):
         self._stall_threshold_s = late_write_s(None)
         self._user_count = plan.users
         self._max_user_count = plan.users
-        """Keeps removed users, which end only after their think time, out of `_user_count`."""
+        """The upper limit of `_user_count`: Locust still counts a removed user until its think time is over."""
         self._requested_users: int | None = None
         self._requests_before_reset = 0
         """The requests that Locust's statistics forgot at the end of the warm-up."""
@@ -311,7 +314,7 @@ class Run(BaseRun):
             number = max(number + 1, int(now() - started) + 1)
             gevent.sleep(max(0.0, started + number - now()))
             if number == last_number:
-                # the last requests end within milliseconds as a rule: part of this second, not a sample of their own
+                # The last requests usually end within milliseconds. Wait, so that they need no sample of their own.
                 gevent.sleep(LAST_SECOND_EXTENSION_S)
             self._take_sample(ThreadMoment.now())
 
@@ -319,7 +322,7 @@ class Run(BaseRun):
         """End the current second, and return its request counts, CPU use and lag."""
         counts = self._recorder.close_second(end.at, self._context, users=self._user_count, hub_lag_s=self._lag_s)
         end.measure(counts, since=self._second_began)
-        standstills = self._standstills.take(end.at)
+        standstills = self._standstills.take(end.at)  # the periods in which this process did not run
         if self._user_count:  # a process without users holds up no load
             counts.standstills = standstills
         self._second_began = end
@@ -332,7 +335,7 @@ class Run(BaseRun):
         sample = totals.add(self._close_second(end))
         self._stall_threshold_s = totals.stall_threshold_s
         if was_in_warmup and totals.warmup_over:
-            # no request can end between the cut and this line: neither yields to the hub
+            # Nothing has yielded to the hub since the second was closed, so no request can have ended meanwhile.
             self._runner.stats.reset_all()
             self._requests_before_reset = totals.requests
         self._publish_sample(sample)

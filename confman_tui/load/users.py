@@ -13,6 +13,10 @@ whose exception is a `RequestFailure`. In Locust's statistics a read is a GET an
 calls them.
 
 In an open loop (`confman_tui.load.schedule`) a user sends when a request is due, without think time or back-off.
+
+The users of a run share a `RunContext`, ``shared``. Its ``board`` has the leader and the ready nodes, from which a
+*route* picks a user's node. Three parts are optional: ``schedule`` (an open loop), ``quota`` (the run ends after a
+count of requests) and ``balancer`` (nodes are chosen as a client library would, by the users' own failures).
 """
 
 from __future__ import annotations
@@ -205,7 +209,8 @@ class ConfmanUser(FastHttpUser):
         return think_s
 
     def _stop_with_the_run(self) -> NoReturn:
-        """Wait without closing the connections, which would delay the responses that other users are waiting for."""
+        """Stop this user, but only when the run stops. Closing its connections now would delay the responses that
+        other users are waiting for."""
         self.shared.stopped.wait()
         raise StopUser
 
@@ -261,7 +266,8 @@ class ConfmanUser(FastHttpUser):
         try:
             failure = self._sender.send(node, prepared, limit_s)
         except BaseException as error:
-            # killed: the stock command leaves such requests out of its statistics
+            # The user was killed. Its request counts only at the end of our own run: the ``locust`` command leaves
+            # such requests out of its statistics.
             if shared.stopping:
                 self._report_request_end(kind, due, failure_from_error(error))
             shared.in_flight.pop(number, None)

@@ -84,6 +84,7 @@ class Meter:
         self._node_names: dict[str, str] = {}
         """Each node's short name for error texts, by its base URL."""
         self._node_by_address: dict[str, str] = {}
+        """Each node's base URL, by that URL and by the other addresses at which redirects name the node."""
         self._stats_rows: dict[tuple[str, str], tuple[str, str, str, bool]] = {}
         """The result of `_new_stats_row` for each request type and name that was seen."""
         self._error_texts: set[str] = set()
@@ -104,7 +105,8 @@ class Meter:
             self._first_user_at = now() if self.last_request_at == -inf else -inf
 
     def end_window(self, **_: Any) -> None:
-        """Note that Locust stops the users now. A process without any, such as the master, has no say in that."""
+        """End the measured window, since Locust stops the users now. A process that never had users, such as the
+        master, does not end it."""
         if self._first_user_at is not None:
             self.recorder.end_window(now())
 
@@ -195,6 +197,7 @@ class Meter:
         self.last_request_at = at
         sent_at = at - (took_ms or 0.0) / 1000
 
+        # The recorder gets every read as a GET and every write as a PUT; ``label`` keeps the file's type and name.
         self.recorder.on_request("GET" if is_read else "PUT", took_ms, failure, None, node, None, None, label, sent_at)
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length)
         if failure is not None:
@@ -209,8 +212,8 @@ class Meter:
             self.stalls.on_success(number, at, node)
             return
         self.stalls.on_failure(number, at, failure.cause)
-        if failure.cause not in REFUSAL_CAUSES:
-            self.stalls.begin_think_time(number, at)
+        if failure.cause not in REFUSAL_CAUSES:  # neither throttled nor denied
+            self.stalls.begin_think_time(number, at)  # the time until its next request is no part of its stall
 
     def _system_reads(self, request_type: Any, path: Any, response: Any) -> bool:
         """Return whether the system knows the request as a read. Without a URL, ``path`` is the request's name."""
@@ -246,7 +249,8 @@ class Meter:
         return whole[: _MAX_NAME_LENGTH - len(end)] + end
 
     def _cause_of_status(self, status: int, response: Any, node: str) -> Cause:
-        """Return the cause of an error response. Only its body may tell a refusal, as in Consul's 503."""
+        """Return the cause of an error response. Sometimes only the body shows that the request was throttled or
+        denied, as in Consul's 503."""
         if status not in _REFUSAL_BY_STATUS and self._system is not None and node != UNKNOWN_NODE:
             with contextlib.suppress(Exception):  # the file's own response object, or a body that can't be read
                 refusal = self._system.outcome(status, response.content).refusal

@@ -112,8 +112,11 @@ class UserPlacement:
                 _move_session(session, old_host, new_host)
 
     def _route_builtin_users(self) -> None:
-        """Let the classes of `confman_tui.load.users` follow the leader, unless their host is more than a node's
-        address. They don't read ``host`` again, and their context is made by an ``init`` listener."""
+        """Pass the targets on to the user classes of `confman_tui.load.users`, which a locustfile may import.
+
+        Those don't read ``host`` for each request, but take their nodes from a shared context, which exists only once
+        an ``init`` listener has made it. A context whose host is not exactly a node's address is left alone.
+        """
         shared = context_of(self._environment)
         if shared is not None and any(node in self._targets.nodes for node in shared.board.current.nodes):
             shared.board.replace(self._targets)

@@ -4,7 +4,8 @@ A request must cost little, so a successful one only appends its latency to a li
 `_count_recent` moves these lists into the current slice (100 ms, for the graphs) and into `_latencies`. `close_second`
 hands the counts over; `RunTotals` computes the metrics from them, possibly in another process.
 
-The requests of a warm-up go to a second recorder, since they may end at any time of the measured window."""
+The *measured window* lasts from the end of the warm-up until the load is told to stop. The requests of a warm-up go to
+another recorder, since they may end at any time of that window."""
 
 from __future__ import annotations
 
@@ -90,7 +91,7 @@ class Recorder:
         self._recent = defaultdict[_Group, list[int]](list)
         """The latencies in µs of the successful requests that their slice does not count yet."""
         self._latencies = defaultdict[_Group, Counter[int]](Counter)
-        """How many of this second's other successes took each number of µs."""
+        """How many of this second's successes took each number of µs, without those that are still in `_recent`."""
         self._replies = ReplyCollector()
         self._client_errors = ReplyCollector()
         self._reads_ok = 0
@@ -214,7 +215,7 @@ class Recorder:
         if self.stopped_at is not None:
             for counts in self._counts_of(group):
                 counts.ok_after_window += count
-        elif 0 <= self._slice_ends_ms <= TIMED_ARRIVALS_MS:
+        elif 0 <= self._slice_ends_ms <= TIMED_ARRIVALS_MS:  # early in a run, also note when the successes arrived
             self._ok_by_slice[group][self._slice_ends_ms] += count
         if _KIND_BY_REQUEST_TYPE[request_type] in READ_KINDS:
             self._reads_ok += count

@@ -51,6 +51,7 @@ class RunTotals:
     def __init__(self, started: float, warmup_s: float = 0.0, *, has_count: bool = False) -> None:
         self.window = MeasuredWindow(started, warmup_s)
         self._has_count = has_count
+        """Whether the run ends after a number of requests. Each sample then says how many were counted so far."""
         self.requests = 0
         """All requests so far, with those of the warm-up."""
         self._stopped_at: float | None = None
@@ -106,6 +107,7 @@ class RunTotals:
         if second.of_warmup is not None and not is_warmup:
             sample = replace(sample, without_warmup=sample_of(measured, is_warmup=False))
 
+        # With a warm-up, ``measured`` has none of its requests, so it belongs to the rest even in a warm-up's second.
         if is_opening and not is_warmup:
             self._add_requests(measured, self._opening)
         else:
@@ -183,10 +185,12 @@ class RunTotals:
             is_open_loop=self._open_loop,
         )
 
+        # The backlog is the successes that were still queued when the window ended. They don't count as throughput.
         for part in (sums, self._members, self._named):
             part.leave_out_backlog(times)
         outcome = self._outcome_of(sums, started, ended, stopped_early=stopped_early)
-        # An open loop's own p99 includes the wait for a free user, which is not part of a request's age.
+        # Unfinished requests are compared with this p99 to tell whether they hung. Their age counts from when they
+        # were sent, so an open loop uses its uncorrected p99, which leaves out the wait for a free user.
         p99_us = (outcome.uncorrected or outcome).p99_us
         outcome = replace(
             outcome,
