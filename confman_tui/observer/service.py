@@ -149,7 +149,7 @@ class ObserverService:
         self._probe = self._make_probe(options, system)
 
     def _make_poller(self, options: ObserverOptions, system: System, tls: ssl.SSLContext) -> Poller:
-        role_only = RoleOnlyPolls()
+        role_only = RoleOnlyPolls()  # fills in the leader for systems whose nodes report only their own role
         return Poller(
             options.nodes,
             on_poll=lambda poll: self._on_poll(role_only.complete(poll)),
@@ -213,7 +213,7 @@ class ObserverService:
                 self._outbox.put(ProbeStopped(), at_once=True)
             case SetWriteLogging(enabled, run_probe_s):
                 self._run_probe_s = run_probe_s
-                self._run_in_progress = enabled
+                self._run_in_progress = enabled  # the program has the probe's writes logged during runs
                 self._probe.recording = enabled
                 self._update_intervals()
             case PollFaster(reason):
@@ -315,11 +315,11 @@ class ObserverService:
         """Set how often to poll, probe and report, after the polling mode has changed or a run has begun or ended."""
         fast = self._polling_mode.fast
         probe_s = self._intervals.probe_interval_s(fast, self._run_in_progress)
-        is_probe_automatic = self._intervals.probe_s is None
+        is_probe_automatic = self._intervals.probe_s is None  # the user has not fixed the interval with --probe
         if is_probe_automatic and not probe_s:
             probe_s = self._run_probe_s
-        # A quiet run is disturbed as little as possible. A run with a probe is not quiet, because the acknowledgements
-        # of probe writes are checked soon after they come.
+        # A run is "quiet" while there is no trouble and no probe, and is then disturbed as little as possible. With a
+        # probe, reports can't wait as long, because its writes' acknowledgements are checked soon after they come.
         is_quiet_run = self._run_in_progress and not fast and not probe_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
         self._set_batch_scheduling(is_quiet_run)
@@ -348,7 +348,7 @@ class ObserverService:
         if poll.kind is PollKind.NOT_SENT:
             self._outbox.put(NodePolled(poll))
             return
-        if not poll.kind.is_refusal:
+        if not poll.kind.is_refusal:  # a refusal is a throttled or denied poll, which says nothing about the node
             poll = self._with_member_evidence(poll)
         was_refusing = self._view_machine.is_refusing(poll.node)
         facts = self._view_machine.apply(poll)

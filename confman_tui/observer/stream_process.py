@@ -77,7 +77,7 @@ class _StreamRunner:
 
     def _new_watchers(self) -> Watchers:
         options = self._options
-        if self._request_sender.system.every_event:
+        if self._request_sender.system.every_event:  # a watch is one stream of all changes, not a request for each
             # etcd reports an expired token inside the stream, so its watches use the token that the writes renew
             client = self._request_sender.client
         else:
@@ -91,7 +91,7 @@ class _StreamRunner:
         )
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self._report_regularly())
-            for workload in reversed(self._workloads):
+            for workload in reversed(self._workloads):  # the leases first, and then the watches
                 await workload.start(tasks)
             self._ready = True
             self._last_sample_at = self._clock()
@@ -117,7 +117,7 @@ class _StreamRunner:
             max_by_node = self._max_event_latency_ms
         else:
             self._lease_audit.add(operation)
-            is_renewed = operation.kind is Kind.LEASE_RENEW and operation.revision  # the new TTL
+            is_renewed = operation.kind is Kind.LEASE_RENEW and operation.revision  # ``revision`` holds the new TTL
             latency_s = operation.end - operation.start if is_renewed else None
             max_by_node = self._max_renewal_latency_ms
         if latency_s is not None:
@@ -155,6 +155,7 @@ class _StreamRunner:
         lost = self._lease_audit.lost
         longest_silence_s = None
         if self._options.watchers:
+            # The final sample does not count the time since each watcher's last event as a silence.
             longest_silence_s = round(self._watch_times.longest_silence_s(0.0 if is_final else now), 3)
         leases_alive = self._lease_audit.alive_count(now) if self._options.leases else None
         sample = StreamSample(

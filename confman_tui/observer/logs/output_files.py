@@ -75,7 +75,8 @@ class OutputFiles:
     they are renamed to. While it is down, their paths are, so that the next process's first lines are not missed."""
 
     def __init__(self, node: str, new_tail: Callable[[], LogTail], shared_files: set[FileIdentity]) -> None:
-        """``shared_files`` are those that several nodes were seen to write. They stay so while those nodes are down."""
+        """``shared_files`` are the files that several servers were seen to write. The nodes share this set, and a
+        file stays in it while its writers are down."""
         self._node = node
         self._new_tail = new_tail
         self._shared_files = shared_files
@@ -102,11 +103,11 @@ class OutputFiles:
             outputs = self._outputs_of_node(pid, now)
         if outputs is None:  # the node is down: wait for new files at the same paths
             for path, tail in self._tails.items():
-                tail.path = path
+                tail.path = path  # a tail with a path moves on to any new file that appears there
             return
 
         self._update_tails(outputs, now)
-        if outputs:
+        if outputs:  # if none of them could be opened, they are taken to be another user's
             self._state = LogState.FILE if self._tails else LogState.OTHER_USER
 
     def _update_tails(self, outputs: Collection[_Output], now: float) -> None:
@@ -149,7 +150,7 @@ class OutputFiles:
         # A file that is already followed keeps its tail. It also keeps its first path, unless an output is there now.
         for first_path, tail in self._tails.items():
             if tail.identity == output.identity:
-                tail.path = None
+                tail.path = None  # it stays with its open file, whatever that is renamed to
                 if any(other.path == first_path for other in outputs):
                     return output.path, tail
                 return first_path, tail

@@ -1,5 +1,9 @@
 """Builds the test cases that a CI server tracks: one for each threshold, check and other failure. Keep their names and
-failure types, because such servers follow a case over time by them."""
+failure types, because such servers follow a case over time by them.
+
+A `Verdict` consists of *reasons*. Each has a `Finding`, an exit ``code`` that is 0 for a mere warning, and a short
+label, its ``word``. A finding's ``check`` names the check that made it, such as durability, and is otherwise empty.
+"""
 
 from __future__ import annotations
 
@@ -111,7 +115,8 @@ def series_cases(series: RunSeries) -> list[TestCase]:
 
 
 def watch_cases(verdict: Verdict, health: HealthRecord, summary: str) -> list[TestCase]:
-    """Return the case of the elections, which any failure but an alarm fails, and one for any alarms."""
+    """Return the cases of read-only monitoring. Alarms that blocked writes fail a case of their own, and any other
+    failure fails the case of the elections."""
     alarms = [alarm.text for alarm in blocking_alarms(health)]
     has_failed_threshold = any(reason.word == Reason.THRESHOLD_FAILED for reason in verdict.reasons)
     only_alarms_failed = alarms and verdict.exit_code == EXIT_UNHEALTHY and not has_failed_threshold
@@ -143,7 +148,7 @@ def _check_cases(
     group: str, result: ScenarioResult | DrillResult, verdict: Verdict, names: NodeNames
 ) -> Iterator[TestCase]:
     """Yield a case for each check, beginning with durability."""
-    # in reverse, so that a check's worst failure is the one that stays
+    # The worst failures come first. In reverse, a check's worst failure is the one that stays in the dictionary.
     failed = {reason.finding.check: reason.finding for reason in reversed(verdict.failures) if reason.finding.check}
     finding_by_check = {finding.check: finding for finding in findings_of(result)} | failed
     shown = {check: shown_finding(finding, [result], names) for check, finding in finding_by_check.items()}

@@ -3,6 +3,9 @@
 Each scenario has a row with a *bar*, which runs from "no change" to the new runs' speed relative to the old runs'.
 Behind it lies the *band*, the changes that may be noise: a bar that leaves its band is better or worse. A *handicap* of
 one side, such as cold nodes, widens the band. A row that is *left out* can get no verdict, and says why.
+
+A scenario's bar shows one metric, which `row_change` chooses; ``change.row`` is the comparison of that metric. The
+*leading row* is the one that needs attention most. A *flaw* is a reason why a run may not show the cluster's speed.
 """
 
 from __future__ import annotations
@@ -79,7 +82,8 @@ def _with_full_reason(
 def _notes_in_picture(
     comparisons: Sequence[RunComparison], changes: Sequence[RowChange | None], leading_row: int
 ) -> set[str]:
-    """Return the brief forms of the notes on what has widened the leading row's band, or has left rows out."""
+    """Return the brief forms of the notes that the picture already shows: the handicaps that widen the leading row's
+    band, and the flaws of rows that are left out. A flaw that some other row has too still needs its note."""
     leading = changes[leading_row]
     handicaps: set[Handicap] = set()
     if leading is not None and leading.band is not None and _band_ends(leading):
