@@ -1,8 +1,8 @@
 """Runs the checks again over the history of a saved run, for the ``check`` command.
 
-A run that failed must not seem to pass here. So a failed check that can't be repeated stays failed, and a failure
-that is no check's, such as a threshold, gets a note. A run's "family" is the steps of its series, or its repeats, or
-else only the run itself.
+The history is the saved log of the run's operations. A run that failed must not seem to pass here. So a failed check
+that can't be repeated stays failed, and a failure that does not come from a check, such as a failed threshold, gets a
+note. A run's "family" is the steps of its series, or its repeats, or else only the run itself.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Findin
 
 
 def _note_on_other_failures(run: StoredRun, checked: Sequence[Finding]) -> Finding | None:
-    """Return a note on the failures that are none of the ``checked`` findings, such as a threshold."""
+    """Return a note on the run's failures that the ``checked`` findings don't report, such as a failed threshold."""
     reasons = reasons_of(run.command_findings)
     if (series := run.series()) is not None:
         reasons += reasons_of(series_findings(series))
@@ -68,7 +68,8 @@ def _note_on_other_failures(run: StoredRun, checked: Sequence[Finding]) -> Findi
 
 
 def saved_node_names(store: RunStore | None, run: StoredRun) -> dict[str, NodeNames]:
-    """Return the names for the findings of `check_saved`, by run ID. Each trial or sample has a cluster of its own."""
+    """Return the nodes' display names for the findings of `check_saved`. They are given by run ID, because each run of
+    a bug hunt or an A/B experiment had a cluster of its own."""
     names = {}
     for member in _family_of(store, run):
         with suppress(ResultsError):
@@ -97,7 +98,7 @@ def _check_run(run: StoredRun) -> list[Finding]:
     if result is None:
         return findings
 
-    # what failed or was inconclusive stays so if it can't be checked again
+    # A finding with an exit code failed or was inconclusive. It stays so if its check could not be repeated.
     checked = {finding.check for finding in findings}
     for recorded in findings_of(result):
         if recorded.exit_code and recorded.check not in checked:
@@ -116,6 +117,7 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
 
     if result.verification is not None and not saved.truncated:
         violations = Violations()
+        # The user asks for the check now. With `asked`, too little evidence is inconclusive even after `--verify off`.
         verification = verify_again(history.log, replace(result.verification, asked=True), violations)
         if keys_removed:
             verification = without_losses(verification, expired=expired)
@@ -140,7 +142,11 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
 
 
 def _with_recorded_examples(finding: Finding, result: ScenarioResult) -> Finding:
-    """Prefer the run's own examples, which have what a history lacks: logged lines, errors and late phantoms."""
+    """Prefer the examples of violations that the run saved to those that were just found in its history.
+
+    The saved ones have what a history lacks: lines from the nodes' logs, errors, and late phantoms (rejected writes
+    that appeared only after the run was verified).
+    """
     kinds = {example.kind for example in finding.examples}
     kinds.add(ExampleKind.LATE_PHANTOM)
     examples = []

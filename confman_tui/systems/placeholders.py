@@ -1,5 +1,7 @@
 """Fills in the placeholders of a launch's templates (its commands, variables and files) for one node.
 
+A *launch* (`LaunchSpec`) describes how this program starts a cluster's nodes as local processes.
+
     {port}, {dir}, …   one of the node's own values (`node_values`)
     {env:NAME}         a variable of the launch
     {all:TEXT}         a "list": TEXT filled in for each node, joined by commas
@@ -11,6 +13,9 @@ Example: on the second of three nodes, ``--join={others:{name}}`` becomes ``--jo
 
 A value is never searched for placeholders again, and never becomes a word of its own. Other text in braces, such as
 JSON or ``${HOME}``, stays as it is.
+
+The *relay* is a proxy that this program can put between the nodes, in order to cut their links. ``{relay:raft}`` is the
+relay's port in front of the node's port ``{raft}``, and ``{proxy}`` is its SOCKS5 address.
 """
 
 from __future__ import annotations
@@ -205,8 +210,8 @@ def _filled_size(template: str, nodes: int, size_of_variable: Callable[[str], in
 def node_values(
     spec: LaunchSpec, *, number: int, nodes: int, folder: str, url: str, ports: Sequence[int], secret: str
 ) -> dict[str, str]:
-    """Return the placeholders' values for the node ``number`` (from 1). ``ports`` belong to `LaunchSpec.ports`.
-    The values are those without a relay."""
+    """Return the placeholders' values for the node ``number`` (from 1). ``ports`` has a number for each name in
+    `LaunchSpec.ports`. The values assume no relay: ``{relay:raft}`` equals ``{raft}``, and ``{proxy}`` is empty."""
     _, _, address = url.partition("://")
     host, _, port = address.rpartition(":")
     here = spec.source if spec.kind is LaunchKind.CONFMAN else spec.source.parent
@@ -235,7 +240,7 @@ def relay_placeholders(spec: LaunchSpec) -> tuple[str, ...]:
             name = placeholder["name"] or ""
             if name == PROXY or name.startswith(RELAY_PREFIX):
                 names.add(name)
-    return tuple(sorted(names.difference(spec.ports)))
+    return tuple(sorted(names.difference(spec.ports)))  # the launch may have named one of its own ports "proxy"
 
 
 def supports_relay(spec: LaunchSpec) -> bool:

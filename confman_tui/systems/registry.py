@@ -21,7 +21,8 @@ from confman_tui.systems.plugins.guard import failure_text
 GROUP: Final = "confman_tui.systems"
 """The entry point group under which packages register system plug-ins."""
 LEADER_ONLY: Final = "=leader-only"
-"""The option in a reference that says that followers were found to serve nothing. No plug-in's option has a ``=``."""
+"""The option that this program adds to a reference once it has found that only the leader serves reads. The ``=`` keeps
+the name apart from a plug-in's own options, which never have one."""
 
 
 def installed() -> dict[str, Any]:
@@ -144,4 +145,5 @@ def _leaf_classes(module: ModuleType) -> list[Any]:
 
 
 def _is_system_or_plugin(candidate: Any) -> bool:
+    """Recognise a `System`, or its class, by one of its members, and a `Plugin` class by its bases."""
     return hasattr(candidate, "status_reader") or Plugin in getattr(candidate, "__mro__", ())

@@ -6,7 +6,7 @@ with the ``action_…`` methods of one group of keys.
 The load runs in the same interpreter, so its requests wait while we draw. Hence there are few redraws:
 
 - An urgent event, such as a new leader, redraws everything at once (`on_events_arrived`).
-- In a *steady* run, in which nothing unusual is going on, only each second's sample causes a redraw.
+- In a *steady* run, which has a leader and no write downtime, only each second's sample causes a redraw.
 - Otherwise a timer redraws what changes with time alone (`_tick`).
 """
 
@@ -138,8 +138,8 @@ class ConfmanApp(
         self._actions_by_command = actions_by_command(self.KEY_TABLE)
         self._bind_locustfile_keys()
         self._ticks = 0
-        self._has_unseen_series = False
-        """Whether a series has ended, whose results are to be opened once the session is idle."""
+        self._is_series_dialog_due = False
+        """Whether a series of runs, such as a capacity search, has ended. Its dialog opens once the session is idle."""
         self.window_fitter = WindowFitter(self.window)
         """Fits the graphs' time range to the current or last run."""
 
@@ -266,22 +266,30 @@ class ConfmanApp(
             self._open_dialog_for(event)
 
     def _open_dialog_for(self, event: Event) -> None:
+        # A subcommand such as `confman-tui drill` closes the TUI when it ends and prints its result, so that result
+        # needs no dialog.
+        runs_subcommand = bool(self.state.command)
         if isinstance(event, ConfirmationNeeded):
             self.confirm_seeding(event.volume)
-        elif isinstance(event, DrillResult) and not self.state.command:
+        elif isinstance(event, DrillResult) and not runs_subcommand:
             self.action_rounds()
         elif isinstance(event, SeriesEnded):
-            self._has_unseen_series = True
+            self._is_series_dialog_due = True
         elif isinstance(event, SeriesStepEnded) and not event.series.points:
-            self._has_unseen_series = not self.state.searching_capacity  # a search that ended without a trial
-        if self._has_unseen_series and self.state.phase is Phase.IDLE:  # until then, another series may follow
-            self._has_unseen_series = False
-            if not (self.state.command or self.state.pending_scenarios):
+            # A capacity search without a finished trial either is about to run its first, or has ended early. In the
+            # second case no `SeriesEnded` follows, so this event stands for it.
+            has_search_ended = not self.state.searching_capacity
+            self._is_series_dialog_due = has_search_ended
+        if self._is_series_dialog_due and self.state.phase is Phase.IDLE:  # until then, another series may follow
+            self._is_series_dialog_due = False
+            if not (runs_subcommand or self.state.pending_scenarios):
                 self.action_series()
 
     def _sweep_refusal_text(self, event: SweepRefused) -> str:
+        """Say that the cluster already has more keys than the sweep was to reach, and what the user can do."""
         hint = f"{self.shown_key('sweep')} takes larger sizes"
-        if event.seeded < event.held:
+        would_reset_remove_keys = event.seeded < event.held  # a reset leaves only the seeded keys
+        if would_reset_remove_keys:
             hint = f"{self.shown_key('put_back')} resets the data, {hint}"
         return f"{clean(run_lines.sweep_refusal_text(event)).capitalize()}: {hint}."
 
@@ -358,6 +366,7 @@ class ConfmanApp(
         return True
 
     def action_details(self) -> None:
+        """Open the selected node or result. With no cluster and no selection, let the user correct the endpoints."""
         if self.key_context().opens_endpoints:
             self.ask_for_endpoints()
         else:

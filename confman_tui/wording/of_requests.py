@@ -1,4 +1,9 @@
-"""The wordings of what the load's users saw."""
+"""The wordings of findings about the load's requests: write downtime, stalls, failures and requests never sent.
+
+A check records what it has ``found`` as data. Each class here turns one kind of such data into a sentence, and gives
+advice. Its ``advice`` is the default. ``advice.unless(cause, text)`` defines an exception to that default: if the
+``cause`` applies, the user is told ``text`` instead. `Wording.advice_on` decides which applies.
+"""
 
 from __future__ import annotations
 
@@ -33,6 +38,8 @@ class WriteDowntimeWording(NoteWording[WriteDowntime]):
     label = "write downtime"
 
     def sentence(self, found: WriteDowntime, names: NodeNames) -> str:
+        # A gap is a time without any acknowledged write. Gaps that only a few slow acknowledgements separate count as
+        # one outage.
         if not found.gaps:
             return "none"
         text = f"{found.max_s:.2f} s"
@@ -67,10 +74,9 @@ class NeverSentWording(Wording[NeverSent]):
     def advice_on(self, found: NeverSent, context: AdviceContext) -> Advice:
         if any(run.generator_bound for run in context.runs):
             return self.generator_bound
-        # in an outage all users wait, however many there are
-        return (
-            self.in_outage if any(run.outages or run.elections or run.faults for run in context.runs) else self.advice
-        )
+        if any(run.outages or run.elections or run.faults for run in context.runs):
+            return self.in_outage  # more users would not help: in an outage, all of them wait
+        return self.advice
 
 
 class RequestsHungWording(Wording[RequestsHung]):
@@ -93,7 +99,7 @@ class NoSuccessWording(Wording[NoSuccess]):
     advice = Advice.to_look_at_nodes(Reason.NO_SUCCESS, follows_from_fault=True)
 
     def sentence(self, found: NoSuccess, names: NodeNames) -> str:
-        return str(found.word)
+        return str(found.word)  # the finding's short label says it all, including in how many of the runs
 
 
 class RequestsThrottledWording(Wording[RequestsThrottled]):
@@ -105,6 +111,7 @@ class RequestsThrottledWording(Wording[RequestsThrottled]):
         return _refused_requests(found, Cause.THROTTLED, what_happened, names)
 
     def advice_on(self, found: RequestsThrottled, context: AdviceContext) -> Advice:
+        # In a trial of a capacity search, the search has chosen the rate, not the user.
         if context.runs and all(run.rate is not None and not run.is_trial for run in context.runs):
             return self.in_open_loop
         return self.advice
@@ -118,6 +125,7 @@ class SearchThrottledWording(Wording[SearchThrottled]):
 
 
 class RequestsDeniedWording(Wording[RequestsDenied]):
+    # "bench-" is the prefix of all keys that the benchmark writes.
     advice = Advice("denied", "renew the credentials, with access to bench-")
 
     def sentence(self, found: RequestsDenied, names: NodeNames) -> str:

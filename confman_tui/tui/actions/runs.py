@@ -2,6 +2,8 @@
 
 An action passes a command to the session and returns at once; what comes of it arrives later, as events. Textual calls
 an action only if `tui.keys.availability` allows it.
+
+Before the first run, the session *seeds* the cluster: it writes a fixed set of keys, whose size is called the *tier*.
 """
 
 from __future__ import annotations
@@ -63,7 +65,7 @@ class RunActions(BaseApp):
         self._change_load(1 / RATE_STEP)
 
     def _change_load(self, factor: float) -> None:
-        if self.state.rate is None:
+        if self.state.rate is None:  # the run has no fixed request rate
             self.session.change_users(factor)
         else:
             self.session.change_rate(factor)
@@ -139,6 +141,7 @@ class RunActions(BaseApp):
         self.ask(ChoiceDialog("run", "", tuple(choices)), self.action_run)
 
     def action_leftovers(self) -> None:
+        """Remove the data of an earlier run that did not clean up."""
         self.session.remove_leftovers()
 
     def action_retry(self) -> None:

@@ -80,7 +80,7 @@ class CurrentRun:
     planned_s: float | None
     """The planned duration including the warm-up; None for an open-ended run."""
     has_sample: bool = False
-    """Until then, ``start`` is when the run was announced."""
+    """Whether the run's first sample has arrived. Until it has, ``start`` is the time when the run was announced."""
 
     def axis(self, now: float) -> TimeAxis:
         """Return the axis for the whole run so far, or for its last ten minutes."""
@@ -103,7 +103,8 @@ class FinishedRun(NamedTuple):
 
 
 def _shortest_span_covering(seconds: float, tolerance: float = 0.0) -> float:
-    """Return the first of `ZOOM_SPANS_S` that is long enough, or short by at most this share; else the longest."""
+    """Return the shortest of `ZOOM_SPANS_S` that covers ``seconds``, or the longest if none does. A span also counts if
+    it is too short by no more than ``tolerance``, which is a fraction of the span."""
     for span in ZOOM_SPANS_S:
         if span * (1 + tolerance) >= seconds:
             return span
@@ -144,7 +145,7 @@ class TimeWindow:
         self._span_is_chosen = False
         """Whether the user has ever zoomed. Unlike `zoomed`, this is never reset."""
         self._growing_span_s: float | None = None
-        """The length of the axis when it was last drawn, if it began with the data."""
+        """The length of the axis when it was last drawn, if that was in the "growing" view; else None."""
 
     @property
     def _followed_run(self) -> CurrentRun | None:

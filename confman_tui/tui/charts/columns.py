@@ -23,7 +23,8 @@ from confman_tui.tui.time_series.store import WARMUP, History
 ColumnValues = Sequence[float | None]
 """A value for each column of a `Grid`; None where nothing was measured."""
 _EDGE_TOLERANCE_S = 0.005
-"""A write is counted a moment after its acknowledgement, which is what bounds a downtime."""
+"""A downtime begins and ends with an acknowledged write, which is counted a moment after its acknowledgement. So this
+much of each edge is left out when we look for successes inside the downtime."""
 _MIN_OVERLAP = 0.02
 """An overlap of a column and a period counts as rounding if it is less than this share of the shorter of the two."""
 _FLOAT_ERROR = 1e-6

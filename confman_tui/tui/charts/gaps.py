@@ -1,7 +1,9 @@
 """Explains the empty columns of the dashboard's graphs: finds each one's `GapReason`, and draws and names it.
 
 A column without a value is a "gap". It may be write downtime, a client stall, a time without load, or a time that was
-not observed. The newest columns are no gaps while their values can still arrive.
+not observed. The newest columns don't count as gaps while their values can still arrive.
+
+In write downtime, the cluster acknowledges no write at all. In a client stall, the load's users are kept waiting.
 """
 
 from __future__ import annotations
@@ -28,11 +30,12 @@ GAP_CELLS: dict[GapReason, Cell] = {
 STALL_LABEL = "stall"
 MAX_SAMPLE_DELAY_S = 3.0
 MAX_READING_DELAY_S = 11.0
-"""For how long the load's next sample, or the next reading of a node, is awaited before its time is not observed."""
+"""How long we wait for the load's next sample, and for a node's next reading, before we draw "not observed"."""
 
 
 def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
-    """Yield each write downtime, and each observed period without a leader about which the writes say nothing."""
+    """Yield each measured write downtime. Also yield each observed period without a leader, unless the writes tell
+    about that period: it overlaps a measured downtime, or a write was acknowledged in it."""
     outages = history.timeline.outages(grid.start, grid.end, now)
     for outage in outages:
         yield outage.start, outage.end
@@ -46,7 +49,7 @@ def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
         if overlaps_outage or history.has_acknowledged_writes(start, end):
             continue
         if roles.is_loss_presumed.at((start + end) / 2):
-            continue
+            continue  # only our polls of the leader failed, which does not prove that it was lost
         # before the first leader, there was no service to interrupt
         had_leader_before = any(earlier_leader for _, _, earlier_leader in roles.leader.between(0.0, start))
         if had_leader_before:
@@ -56,7 +59,7 @@ def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
 def _observed_parts(history: History, start: float, end: float) -> Iterator[Period]:
     """Yield what is left of the period without the times in which the whole cluster was not observed."""
     for unobserved in history.timeline.unobserved(start, end):
-        if unobserved.node:
+        if unobserved.node:  # only this one node was not observed
             continue
         if start < unobserved.start:
             yield start, unobserved.start
@@ -80,7 +83,7 @@ def request_gaps(grid: Grid, requests: Sequence[RequestColumn | None], history: 
             known_until = min(reported_until, now)
     known_columns = max(grid.cell_at(known_until), 0)
 
-    slots = []
+    slots = []  # a `Slot` is a column in the form that `gap_reasons` takes
     for cell, column in enumerate(requests[:known_columns]):
         start = grid.start + cell * grid.cell_s
         end = start + grid.cell_s

@@ -1,4 +1,8 @@
-"""Draws marks over a graph's series: vertical lines, shaded bands, and labels that don't overlap."""
+"""Draws marks over a graph's series: vertical lines, shaded bands, and labels that don't overlap.
+
+The functions change rows of cells in place. A cell is (glyph, role), where the role names its colours in the theme:
+``warn`` is a foreground colour, and ``warn on stall`` also has a background.
+"""
 
 from __future__ import annotations
 

@@ -80,9 +80,11 @@ class NodeMetricPlot(TimePlot):
         value = readings.of(self.metric)
         if isinstance(value, Durations):
             return value.peak_ms if value.count else None
-        return value and value / self.graph.divisor
+        return value and value / self.graph.divisor  # None stays None
 
     def _was_timed(self, member: MemberHealth | None) -> bool:
+        """Return whether the member has counted any of the operations whose duration this graph shows, such as WAL
+        fsyncs. If so, the member does report this metric, and a missing value means that it was idle."""
         return bool(self.graph.counted_by and member and getattr(member, self.graph.counted_by))
 
 

@@ -127,10 +127,10 @@ class TimeStack:
         marks = _Marks(
             view, margin, lane_count=len(lanes), series_rows=series_rows, gaps_by_row=gaps_by_row, cursor=cursor
         )
-        if self.lanes.only_node is not None:
+        if self.lanes.only_node is not None:  # the stack shows a single node
             marks.stalls.clear()  # the users may be waiting for another node
         if self.lanes.runs:
-            marks.scenarios.clear()  # a lane names them
+            marks.scenarios.clear()  # the lane of the runs already has their names
         node_lane_count = len(self.lanes.nodes(history))
         node_lanes = marks.drawn_over_lanes(rows[:node_lane_count])
         stall_columns = [columns for _, columns in marks.stalls] if series_rows else []
@@ -275,7 +275,8 @@ def _share_rows(weights: Sequence[float], rows: int) -> list[int]:
 def _vertical_lines(grid: Grid, history: History, cursor: int | None) -> Iterator[tuple[int, str, str]]:
     """Yield (column, glyph, colour role) of each vertical line; a later line covers an earlier one."""
     for fault in history.timeline.faults_between(grid.start, grid.end):
-        role = "warn" if fault.kind in ALL_FAULTS else "dim"
+        is_undo = fault.kind not in ALL_FAULTS  # such as a restart, which is recorded like a fault
+        role = "dim" if is_undo else "warn"
         yield grid.cell_after(fault.at), FAULT_LINE, role
     for change in history.timeline.roles.leader_changes(grid.start, grid.end):
         yield grid.cell_after(change.at) - 1, LEADER_LINE, "leader"

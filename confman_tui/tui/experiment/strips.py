@@ -1,6 +1,7 @@
 """Draws one metric of an ``ab`` experiment as "strips": lines of text with a label, a horizontal axis, and a value.
 
-`sample_dots` shows each sample of the two sides, A and B:
+An experiment compares two builds or settings, its *sides* A and B. A *sample* is one measurement of one side, and a
+*pair* is a sample of each. `sample_dots` shows each sample:
 
     A   ···●··2·●··········· 4 samples
     B   ···········●●··●·●·· 4 samples

@@ -2,6 +2,8 @@
 
 A "keymap" maps an action's ID to its keys, separated by commas, such as ``{"failures": "f,f3"}``. An action that is
 not in it has its default key, and one with an empty text has none.
+
+A locustfile of the user can have a letter key that runs it. A view that has the same letter moves to a function key.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
 """Actions that share a key by design: which one is meant depends on whether there is a cluster."""
 
 _KEYS_BESIDE_LOCUSTFILES = {"failures": "f3", "maximise": "f4", "election": "f5", "compare": "f6"}
-"""The keys that these actions get if their letter starts a locustfile."""
+"""The keys that these actions get if their letter is needed to run a locustfile."""
 
 _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set(KEY_TO_UNICODE_NAME)
 
@@ -66,7 +68,7 @@ def _action_ids_by_key(keymap: Mapping[str, str]) -> dict[str, str]:
 
 
 def leaving_keys_to(locustfiles: Iterable[Scenario], keymap: Mapping[str, str]) -> dict[str, str]:
-    """Return the keymap with other keys for the views whose letter starts one of the locustfiles."""
+    """Return the keymap with other keys for the views whose letter is needed to run one of the locustfiles."""
     letters = {file.key for file in locustfiles}
     taken: set[str] = set()
     for keys in keymap.values():

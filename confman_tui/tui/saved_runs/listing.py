@@ -58,7 +58,7 @@ class RunRow:
     """Why the run's folder can't be read, in which case ``manifest`` is None; empty for a readable run."""
     in_progress: bool = False
     step_count: int = 0
-    """For a series (runs in which one setting changes step by step) or a suite, the rows that it expands into."""
+    """For a series (runs in which one setting changes step by step) or a suite, how many rows it expands into."""
     is_expanded: bool = False
     series: Manifest | None = None
     """For a step or a suite's run, the expanded series or suite that it belongs to."""
@@ -92,7 +92,8 @@ class RunRow:
         }
         if self.manifest is None or self.marker in text_by_marker:
             return text_by_marker[self.marker]
-        if self.marker is RunMarker.PASSED and not self.manifest.kind.starts_own_clusters:
+        is_hunt_or_experiment = self.manifest.kind.starts_own_clusters
+        if self.marker is RunMarker.PASSED and not is_hunt_or_experiment:
             return "passed"
         # Only the reason is shown: the glyph already says the state.
         metrics = self.manifest.listed_metrics
@@ -112,6 +113,7 @@ def verdict_marker(manifest: Manifest) -> RunMarker:
         return RunMarker.OVER_LIMIT
     if metrics.state == "marked":  # passed with warnings
         return RunMarker.STOPPED if manifest.stopped_early else RunMarker.WARNING
+    # The run was inconclusive. Its `verdict` is the main reason for that.
     return RunMarker.STOPPED if metrics.verdict == Reason.STOPPED_IN_WARMUP else RunMarker.WARNING
 
 
@@ -240,6 +242,7 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
     full = _full_widths(rows)
     widths = {title: min(cells, _MIN_WIDTHS.get(title, cells)) for title, cells in full.items()}
     suites = [row.suite for row in rows if row.suite is not None]
+    # A suite's p50 cell names its scenarios. The short form omits them, so it needs all suites to have the same ones.
     if shared_p50_sources(suites):
         widths[P50_COLUMN] = _p50_width(suites, short=True)
 

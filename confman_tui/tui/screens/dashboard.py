@@ -115,6 +115,7 @@ class Dashboard(ScreenWithPanes):
         self._borrows_threshold_row = False
         """Whether the thresholds need their row for now, although the session was started without any."""
         self._is_searching = False
+        """Whether a capacity search is running, which has a graph of its own."""
         self._hides_search_graph = False
         """Whether the user has turned from the graph of a capacity search to the others."""
         self._is_offline = False
@@ -225,6 +226,7 @@ class Dashboard(ScreenWithPanes):
             plan = before_first_run(plan)
         else:
             with_results = with_room_for_results(plan, self._results_to_show, height)
+            # The table may take rows from the graphs, unless too few would remain for a capacity search's graph.
             if not shows_search or with_results.graphs >= SEARCH_GRAPH_ROWS:
                 plan = with_results
         if plan == self.plan and not force:
@@ -238,7 +240,7 @@ class Dashboard(ScreenWithPanes):
 
     def _for_present_page(self, plan: LayoutPlan, *, shows_search: bool) -> LayoutPlan:
         """Give the graphs' rows to what the present page shows: the menu, the table, or a capacity search's graph."""
-        if not self.graphs.current:
+        if not self.graphs.current:  # the page without graphs
             return with_menu(plan) if self._is_before_first_run else with_table(plan)
         if shows_search:
             return with_search_graph(plan)
@@ -356,8 +358,8 @@ class Dashboard(ScreenWithPanes):
             self._lanes.expects_reads = True
         self._table_rows = state.table_row_count
         self._results_to_show = _results_to_show(state)
-        # A hunt or an experiment starts a new cluster for each step. No pane must move meanwhile, so what is not known
-        # yet is taken from the earlier step.
+        # A "runner" (a bug hunt or an A/B experiment) starts a new cluster for each step. The panes must not move
+        # meanwhile, so what is not known yet is taken from the earlier step.
         earlier = self._contents if state.is_step_of_runner else Contents(0)
         self._contents = Contents(
             nodes=len(history.nodes) or earlier.nodes,

@@ -3,6 +3,9 @@
 The content comes from a `ResultPage`. A dialog has named "places", one below the other. A subclass fills each with
 `Block`s, which are laid out only when the place's width is known. Twice a second, and after a resize, the dialog is
 filled again if its data or its width has changed.
+
+A page begins with its verdict and its *tiles*, which are its key metrics. It is first shown *folded*: without the
+evidence ("proof") for its warnings, and without its lesser notes. Enter unfolds the page, and then closes the dialog.
 """
 
 from __future__ import annotations
@@ -34,7 +37,7 @@ LOW_HEIGHT = 32
 _WIDTH_BEFORE_LAYOUT = 60
 
 Block = Table | Section | Callable[[int, ThemeStyles], list[Content]]
-"""A table, or a function that renders lines for a width."""
+"""A table, a section of a page, or a function that renders lines for a width."""
 
 
 class ResultDialog(Dialog[None]):
@@ -142,7 +145,7 @@ def text_block(*sentences: tuple[str, Tone]) -> Table:
 
 def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> Block:
     """Return what every result starts with: the verdict, the tiles and the tables of ``numbers``, and then the
-    failures, warnings and notes. Without tiles, their facts follow the first table, as in printed text."""
+    failures, warnings and notes. Without tiles, the key metrics follow the first table, as in printed text."""
 
     def lines(width: int, theme: ThemeStyles) -> list[Content]:
         shown = text.verdict_lines(page.head, width)
@@ -156,7 +159,7 @@ def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> 
             for section in numbers:
                 if section.round_bars is None:
                     groups.append(text.section_lines(section.beside_tiles(), width))
-                else:
+                else:  # a drill's rounds come directly after the verdict, before the tiles
                     shown += [[], *text.section_lines(section, width)]
             shown += text.tile_lines(page.head, width)
         else:

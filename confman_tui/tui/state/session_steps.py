@@ -1,4 +1,9 @@
-"""Lists a session's drill rounds, capacity trials and runs of a series as `Steps`."""
+"""Keeps the list of steps that the dashboard's table shows during a long activity, from the session's events.
+
+A *step* is a round of an election drill, a trial of a capacity search, or a run of a series (runs in which one setting
+changes). A drill is one run with several rounds. In the other two, each step is a run of its own, whose live numbers
+`updates` keeps in ``state.step_row``. So that row is set during a search or a series, and None during a drill.
+"""
 
 from __future__ import annotations
 
@@ -19,9 +24,10 @@ _PHASES_AFTER_A_COMMAND = (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED)
 
 
 def steps_after(event: events.Event, state: UiState, now: float) -> Steps | None:
-    """Return the state's steps after an event that the rest of the state already has."""
+    """Return the new value of ``state.steps``. The event must already have been applied to the rest of the state."""
     steps = state.steps
     if steps is not None and not (steps.are_of_session or steps.has_ended):
+        # A bug hunt or an A/B experiment is running. It lists its own steps, of which this whole session is only one.
         return steps
     match event:
         case ScenarioStarted() if event.name == DRILL_NAME:
@@ -77,7 +83,8 @@ def _new_series(state: UiState, started: ScenarioStarted) -> Steps:
     step_s = started.duration_s and (started.warmup_s + started.duration_s) * started.runs
     steps = Steps("series", "step", step_cells.run_columns(kind), started.at, step_s=step_s, are_of_session=True)
     if kind is SeriesKind.CAPACITY:
-        # no maximum follows from the length of a trial's load, which leaves out its checks
+        # With `step_s`, the first trial would show "at most … left". That would be no true maximum, because `step_s`
+        # covers only a trial's load and not the checks after it.
         return replace(steps, title="capacity", noun="trial", planned=MAX_TRIALS, may_end_sooner=True, step_s=None)
     if kind is SeriesKind.ENTRIES:
         return replace(steps, title="sweep", noun="run", planned=started.planned_steps)
@@ -110,7 +117,9 @@ def _series_after(event: events.Event, state: UiState, steps: Steps) -> Steps:
 
 
 def _with_last_trial(steps: Steps, search: RunSeries, capacity: Capacity) -> Steps:
-    """Add what the search has made of the trial that ended last."""
+    """Add to the last step whether its trial sustained the rate, which the search decides after the run has ended."""
+    # Steps and trials are matched by position. A step is listed when its run starts, but a trial is recorded only
+    # when the search has evaluated that run.
     if not capacity.trials or len(capacity.trials) != len(steps.entries):
         return steps
     *earlier, last = steps.entries
@@ -118,6 +127,7 @@ def _with_last_trial(steps: Steps, search: RunSeries, capacity: Capacity) -> Ste
 
 
 def _amended(step: ListedStep, run: ScenarioResult) -> ListedStep:
+    """Return the step with a run's corrected result, or unchanged if that run is no part of the step."""
     if isinstance(step.result, ScenarioResult) and (result := with_run(step.result, run)) is not step.result:
         return step_cells.with_result(step, result)
     return step

@@ -1,9 +1,10 @@
 """Applies the session's events to the TUI's state. `apply` tells three kinds apart:
 
-- The cluster's view and health replace the previous ones, and call for a redraw only if they are news.
+- The cluster's view and health replace the previous ones, and call for a redraw only if they are *news*: a change
+  that the user should see at once, such as a new leader.
 - A reading, such as progress or a node's memory, is stored and waits for the next redraw.
 - Any other event may get a line in the log, and goes through `_apply_event`, `_apply_result_event` and
-  `_apply_run_event` until one of them knows it. A second's sample ends up in the last.
+  `_apply_run_event` until one of them handles it. The load's sample of each second is handled by the last.
 
 A *row* is a scenario's line in the dashboard's table. A *batch* is the scenarios that were started together.
 """
@@ -208,7 +209,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
         pass  # the history keeps it
     elif isinstance(event, CpuUseSampled):
         state.generator_sample = event.sample
-    elif isinstance(event, ThresholdsChanged) and not event.broken:
+    elif isinstance(event, ThresholdsChanged) and not event.broken:  # no threshold has just failed for the first time
         _apply_run_event(state, event)
     else:
         return False
@@ -233,7 +234,7 @@ def _apply_event(state: UiState, event: Event) -> None:
             _change_phase(state, event)
         case ConfigurationChanged():
             _apply_configuration(state, event)
-        case NoticeGiven(node=node) if node:
+        case NoticeGiven(node=node) if node:  # a notice names a node only if that node has exited by itself
             state.crashed_nodes[node] = event
         case FaultCaused(fault, why_no_restart):
             state.why_no_restart = {**state.why_no_restart, fault.node: why_no_restart}
@@ -256,7 +257,7 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
     state.config = event
-    if event.demo:
+    if event.demo:  # this program has started the cluster
         state.own_logs = OwnLogsState()
     state.names = NodeNames(display_names(event.nodes, state.health)) | state.chosen_names
     if state.view is not None and tuple(node.node for node in state.view.nodes) != event.nodes:
@@ -279,6 +280,7 @@ def _apply_result_event(state: UiState, event: Event) -> None:
         case RunAmended(run):
             _replace_run(state, run)
         case LateWritesFound(name, keys=keys, is_amended=False) if state.last_result and state.last_result.name == name:
+            # This replays a run of release 0.6.0 or earlier, in which no `RunAmended` follows the event.
             _replace_run(state, amended_by_late_writes(state.last_result, keys))
         case DrillRoundEnded(ended_round):
             if state.drill_ended is not None:  # the rounds so far are those of the previous drill
@@ -321,7 +323,7 @@ def _start_run(state: UiState, event: ScenarioStarted) -> None:
     state.running_scenario = name
     state.rate = event.rate
     state.last_result = None
-    if not state.is_step_of_runner:
+    if not state.is_step_of_runner:  # forget a bug hunt or an A/B experiment that has ended
         state.runner = None
     if state.batch.finished:
         state.batch = Batch()

@@ -1,6 +1,9 @@
 """`History` records the session's events for the graphs, and answers their queries about a period or a moment.
 
 Its memory is bounded: old samples are merged, and finally dropped. Times are epoch seconds on the steady clock.
+
+Acknowledged writes come from the load and from the *probe*: the writes that this program sends by itself to test
+whether the cluster is available. A *poll* is a request for a node's status.
 """
 
 from __future__ import annotations
@@ -108,6 +111,7 @@ class History:
         """The graphs of the latest run's watchers and leases, as far as it has any."""
         self.health_store = HealthStore()
         self.inside_nodes = NodeStore()
+        """Each node's requests, memory, CPU use, disk space and notable log lines."""
         self._polls: dict[str, _PollLatencies] = {}
         self.load_changes: tuple[LoadChange, ...] = ()
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
@@ -159,9 +163,7 @@ class History:
         if self.load_reported_until is not None:
             self.load_reported_until = sample.end
 
-    def _record_inside_nodes(
-        self, event: events.NodesSampled | events.CpuUseSampled | events.UnsavedLinesRead
-    ) -> None:
+    def _record_inside_nodes(self, event: events.NodesSampled | events.CpuUseSampled | events.UnsavedLinesRead) -> None:
         match event:
             case events.NodesSampled():
                 self.inside_nodes.add(event)
@@ -171,6 +173,7 @@ class History:
                 self.inside_nodes.add_lines(lines)
 
     def _record_stream_graphs(self, second: StreamSample) -> None:
+        """Choose the graphs of watches and leases. A sample has their values only if the run has any."""
         has_watchers = second.silence_s is not None
         has_leases = second.alive is not None
         self.stream_graphs = ()

@@ -30,7 +30,7 @@ _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
 _SPARKLINE_BOTTOM_S = 0.0005
 _SPARKLINE_MIN_TOP_S = 0.01
 _NOTABLE_APPLY_MS = 1.0
-"""On a card with no room for both, a faster apply gives way to the fsync time."""
+"""A card with no room for both the apply time and the fsync time drops the apply time if it is below this."""
 UNDONE_FAULT_DISPLAY_S = 30.0
 
 
@@ -70,8 +70,9 @@ def failure_text(frame: Frame, view: NodeView) -> str:
     """Return why the node has crashed or its polls fail; empty if it responds."""
     if view.state not in FAILED_STATES | REFUSAL_STATES:
         return ""
-    notice = frame.state.crashed_nodes.get(view.node)
-    return clean(notice.word if notice is not None else view.detail, 300)
+    crash = frame.state.crashed_nodes.get(view.node)
+    reason = crash.word if crash is not None else view.detail
+    return clean(reason, 300)
 
 
 def has_unknown_role(view: NodeView, frame: Frame) -> bool:
@@ -124,7 +125,7 @@ def _failure_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Par
 
 
 def card_load_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Part]:
-    """Return the node's load, unless it has failed: its last second may be from before that."""
+    """Return the node's load, or nothing if the node has failed: the latest numbers may predate the failure."""
     return [] if view.state in FAILED_STATES else load_parts(frame, view.node, theme)
 
 
@@ -287,6 +288,7 @@ def _durations_part(name: str, durations: Durations, theme: ThemeStyles, *, rank
     """Return the mean at this ``rank`` or, if some were slow, the peak as an essential warning."""
     if durations.mean_ms is None:
         return Part("")
+    # The node's histogram gives only a lower bound for its slowest duration.
     if durations.slowest_over_ms < SLOW_MS:
         mean = mean_text(durations.mean_ms)
         return Part(f"{name} {mean}", theme.dim, rank=rank)

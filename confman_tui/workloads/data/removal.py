@@ -4,6 +4,8 @@ namespaces (`is_benchmark_namespace`) are ever deleted.
 The data comes in "tiers": data sets of different sizes, each with its own namespaces. A running program claims its
 tier, and a tier that another program has claimed is left alone unless the user forces its removal. The
 `SHARED_NAMESPACES` are used with every tier.
+
+Most systems can delete a whole namespace with one request. A ``key_by_key`` client needs a request for each key.
 """
 
 from __future__ import annotations
@@ -121,8 +123,9 @@ def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
     for used in inventory.used_tiers:
         count = counted(len(used.namespaces), "namespace", grouped=False)
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
-        is_known = used.owner.on_this_machine or used.owner.may_expire
-        state = "in use" if is_known else "claimed from another machine by an earlier version, in use or not"
+        # We know that an owner is running if we can see its process, or if it has to keep renewing its claim.
+        is_known_to_run = used.owner.on_this_machine or used.owner.may_expire
+        state = "in use" if is_known_to_run else "claimed from another machine by an earlier version, in use or not"
         lines.append(f"tier {used.tier}: {count} {state}, by {used.owner}{names}")
     return lines
 
@@ -166,7 +169,7 @@ async def remove_namespaces(
     done = 0
 
     async def delete(name: str) -> None:
-        await revoke_registered(client, requests, name)
+        await revoke_registered(client, requests, name)  # first, since a key in the namespace has the leases' IDs
         await requests.run_on_leader(client.delete_namespace, name)
         await empty(name)
 
@@ -176,7 +179,7 @@ async def remove_namespaces(
         done += 1
         progress(done, total)
 
-    at_once = 1 if client.key_by_key else client.concurrency  # the keys of each are deleted concurrently
+    at_once = 1 if client.key_by_key else client.concurrency  # key by key, one namespace's deletes are concurrent
     progress(0, total)
     with contextlib.suppress(StoppedError):
         # Claims go first: a run that still uses the keys must find its claim gone by the time it misses them.
@@ -307,6 +310,7 @@ async def _namespaces_removed_on(
 async def _has_any_namespace(client: ClusterClient, node: str, namespaces: Collection[str]) -> bool:
     if not isinstance(client.system, ForwardsReads):
         return any(listed.path in namespaces for listed in await client.list_namespaces(node))
+    # This node would forward an ordinary read to the leader, so ask for its local copy.
     for name in namespaces:
         async with contextlib.aclosing(client.each_entry(node, name, values=False, local=True)) as entries:
             if await anext(entries, None) is not None:

@@ -52,7 +52,7 @@ class GraphPages:
         self.latency.p99 = f"p99 {fields['p99']} ms" if has_numbers else ""
 
     def find_data(self, frame: Frame, live: Frame) -> None:
-        """Find out which graphs have something to show."""
+        """Find out which graphs have something to show. ``frame`` differs from ``live`` while the view is frozen."""
         self._find_reported_metrics(frame, live)
         streams = tuple(self._stream_plots[graph] for graph in frame.history.stream_graphs)
         if streams != self._active_stream_plots:
@@ -72,7 +72,8 @@ class GraphPages:
         for plot in self._metric_plots:
             if plot.metric.source is MetricSource.PROCESS and not usage:
                 self._reported.discard(plot)
-            elif plot.has_value(latest) or plot.metric.name == "memory_bytes":  # also while all nodes are down
+            elif plot.has_value(latest) or plot.metric.name == "memory_bytes":
+                # The memory graph needs no value, so that it is also offered while all nodes are down.
                 self._reported.add(plot)
 
     @property
