@@ -288,7 +288,7 @@ def _durations_part(name: str, durations: Durations, theme: ThemeStyles, *, rank
     """Return the mean at this ``rank`` or, if some were slow, the peak as an essential warning."""
     if durations.mean_ms is None:
         return Part("")
-    # The node's histogram gives only a lower bound for its slowest duration.
+    # A histogram tells only the range in which the slowest duration lies. We warn by the lower end of that range.
     if durations.slowest_over_ms < SLOW_MS:
         mean = mean_text(durations.mean_ms)
         return Part(f"{name} {mean}", theme.dim, rank=rank)
