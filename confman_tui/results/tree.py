@@ -15,7 +15,7 @@ _Result = TypeVar("_Result", bound=AnyResult)
 
 
 def runs_in(result: AnyResult) -> list[ScenarioResult]:
-    """Return the leaves, in order. What an early version has saved of repeats is one leaf."""
+    """Return the leaves, in order. Early versions did not save each repeat by itself, so their repeats are one leaf."""
     match result:
         case ScenarioResult():
             return list(result.parts) or [result]

@@ -1,5 +1,10 @@
-"""The verdict on a result: the worst of its own findings and those of its parts, apart from the `excuses`. It depends
-on the result alone, so that every front end, and a saved run later, shows the same verdict."""
+"""The verdict on a result: the worst of its own findings and those of its parts, such as the steps of a series.
+
+``reasons/excuses.py`` has the exceptions, in which a finding counts less or not at all. The verdict depends on the
+result alone, so that every front end, and a saved run later, shows the same one.
+
+A finding's ``word`` is its reason in a few words, as files store it. A *label* is the text that people see for it.
+"""
 
 from __future__ import annotations
 
@@ -183,7 +188,8 @@ def verdict_of_reasons(reasons: Iterable[VerdictReason]) -> Verdict:
 
 
 def _place_in_verdict(reason: VerdictReason) -> int:
-    """An inconclusive threshold follows every failure, whose exit code stays, and precedes the warnings."""
+    """Return the reason's sort key. An inconclusive threshold comes after every failure, so that the failure decides
+    the exit code, and before the warnings."""
     if reason.code not in EXIT_ORDER:
         return len(EXIT_ORDER) + 1
     if reason.word == Reason.THRESHOLD_INCONCLUSIVE:
@@ -233,7 +239,7 @@ def _reasons_of_drill(drill: DrillResult) -> list[VerdictReason]:
         return _own_reasons(drill, (_finding_of_saved_reason(reason, checks) for reason in drill.reasons), DRILL_NAME)
     own = _own_reasons(drill, drill.own_findings, DRILL_NAME)
     of_load = [] if drill.load is None else list(reasons_of_part(drill, drill.load, DRILL_NAME))
-    # a node that did not come back is usually why a round failed
+    # The findings on faults go first, since a node that did not come back is usually why a round failed.
     of_faults = [reason for reason in of_load if reason.finding.check == FAULTS_CHECK_NAME]
     others_of_load = [reason for reason in of_load if reason not in of_faults]
     return of_faults + own + others_of_load

@@ -1,4 +1,10 @@
-"""Computes threshold values and checks them against a run's result. The module `live` checks sliding windows."""
+"""Computes threshold values and checks them against a run's result. The module `live` checks sliding windows.
+
+A threshold names a metric, whose `Metric` (``threshold.definition``) says where the value comes from: its ``family``
+chooses the function here, its ``selection`` the requests, and its ``field`` the attribute to read. Some values are only
+*lower bounds*, because part of the run was not observed. Their threshold is inconclusive if a higher value could change
+its result.
+"""
 
 from __future__ import annotations
 
@@ -82,7 +88,8 @@ def _selected_totals(outcome: RunOutcome, selection: Selection) -> list[_Request
     if selection is RequestGroup.WRITES:
         return [_RequestTotals(outcome.writes_ok, outcome.writes_failed, outcome.write_rps, outcome.write_histogram)]
     if isinstance(selection, NamedRequests):
-        rows = selection.matching_rows(outcome.named)
+        totals_by_request_name = outcome.named  # only a locustfile names its requests
+        rows = selection.matching_rows(totals_by_request_name)
     else:
         rows = [row for kind, row in outcome.operations.items() if kind is selection]
     return [_RequestTotals(row.ok, row.failures, outcome.rps_of(row), row.histogram) for row in rows]
@@ -169,7 +176,8 @@ def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> Thresho
     """Check the longest client stall. A failure that this program's own stalls can explain is only inconclusive."""
     stall_s = result.outcome.client_stall_s if result.outcome.requests else None
     checked = check_value(threshold, stall_s, "client stall was not measured")
-    standstills = own_stalls_among(result.load_standstills)  # `observed` allows for these
+    # The times in which the load itself stood still are left out here, since ``observed.py`` allows for them later.
+    standstills = own_stalls_among(result.load_standstills)
     own_stall_s = sum(
         end - start - covered_s(standstills, start, end) for start, end in own_stalls_among(result.unobserved)
     )
@@ -178,13 +186,13 @@ def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> Thresho
     why_lower_bound = lower_bounds.of_client_stall(result)
     if why_lower_bound:
         return as_lower_bound(threshold, checked, why_lower_bound)
-    # users that stood still in their think time have missed any stall
+    # While the load stood still, users in their think time sent nothing, so a stall that long may have been missed.
     longest_standstill_s = max((gap.seconds for gap in result.load_standstills), default=0.0)
     return as_lower_bound(threshold, checked, lower_bounds.NOT_ALWAYS_OBSERVED, longest_standstill_s)
 
 
 def check_elections(threshold: Threshold, elections: Sequence[Election], missed: int | None) -> ThresholdOutcome:
-    """Check the elections that were seen, beside which up to ``missed`` others were not (None: any number)."""
+    """Check the elections that were seen. Up to ``missed`` others may have gone unseen; None means any number."""
     value = election_value(threshold, elections)
     if value is None:
         by_cause = threshold.aggregation in ELECTION_CAUSES
@@ -196,7 +204,8 @@ def check_elections(threshold: Threshold, elections: Sequence[Election], missed:
     if missed == 0:
         return checked
     # a missed election adds one to a count, but may have taken any time
-    highest = math.inf if missed is None or threshold.definition.field else value + missed
+    is_on_duration = bool(threshold.definition.field)
+    highest = math.inf if missed is None or is_on_duration else value + missed
     return as_lower_bound(threshold, checked, lower_bounds.ELECTIONS_MAY_BE_MISSING, highest)
 
 
@@ -268,7 +277,8 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
 
 
 def _is_lower_bound(threshold: Threshold, election: Election) -> bool:
-    """Return whether the threshold is on the time until throughput was back, and the election has only a bound."""
+    """Return whether the threshold limits the time until 90 % of the throughput was back, and only a lower bound of
+    that time is known for this election."""
     is_on_throughput = threshold.definition.field == "recover90_s"
     return is_on_throughput and not election.stalled and election.recover90_at_least_s is not None
 
@@ -276,7 +286,8 @@ def _is_lower_bound(threshold: Threshold, election: Election) -> bool:
 def _verification_value(
     threshold: Threshold, verified: Verification | None, names: NodeNames = NO_NAMES
 ) -> tuple[float | None, str]:
-    """Return (count, "") from the write verification, or (None, reason), as for a count of 0 that is inconclusive."""
+    """Return (count, "") from the write verification, or (None, reason) if the count is unknown. A count of 0 is
+    unknown if the verification was inconclusive."""
     if verified is None:
         return None, "no writes were verified"
     count: int = getattr(verified, threshold.definition.field)
@@ -316,6 +327,8 @@ def merge_worst_results(
 
 
 def _with_doubts_of(worse: ThresholdOutcome, *repeats: ThresholdOutcome) -> ThresholdOutcome:
+    """Return the worse result with the doubts of any repeat: that its value is only a lower bound, or that its latency
+    passed only because requests that timed out don't count."""
     with_timeouts = max(filter(None, (repeat.with_timeouts for repeat in repeats)), default=None)
     return replace(
         worse,

@@ -93,7 +93,7 @@ class Threshold:
     request: str = ""
     """The locustfile request name to select; empty for all requests."""
     is_optional: bool = False
-    """Whether this run leaves the threshold to other scenarios if it lacks the writes to check it."""
+    """Whether a run may skip this limit on write downtime if nothing wrote, since another scenario checks it."""
 
     def __str__(self) -> str:
         before = f"{self.scenario}: " if self.scenario is not None else ""
@@ -141,7 +141,8 @@ class Threshold:
 
 
 def parse(text: str, workload: str = "", *more_workloads: str) -> Threshold:
-    """Parse a threshold, which may name a built-in scenario or one of the given workloads. Raises ThresholdError."""
+    """Parse a threshold, which may name a built-in scenario, a preset, or one of the user's own scenarios, whose
+    names are the further arguments. Raises ThresholdError."""
     return _Parser(text, (workload, *more_workloads)).parse_threshold()
 
 

@@ -88,7 +88,8 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         return with_machine_of(result, self._classify_valid_trial(result, rate, step_s, idle_s))
 
     def _classify_valid_trial(self, result: ScenarioResult, rate: int, step_s: float, idle_s: float) -> Trial:
-        if result.load_standstills:  # a generator that is overloaded would do so again
+        # Here the load stood still because the generator was busy, which would happen again if the trial were repeated.
+        if result.load_standstills:
             return Trial(rate, TrialOutcome.GENERATOR)
         piled_up = fell_behind(result, step_s, idle_s)
         failure_texts = [
@@ -157,7 +158,8 @@ def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
 
 
 def _generator_was_busy(result: ScenarioResult) -> bool:
-    """Detect a saturated generator, even in trials too short for `ScenarioResult.generator_bound`."""
+    """Detect a saturated generator, even in trials too short for `ScenarioResult.generator_bound`. A strain has the CPU
+    that a load process used (``cpu``), and the share of time in which it waited for a core (``wait``)."""
     strains = result.generator.strains if result.generator is not None else []
     return result.generator_bound is not None or any(
         strain.wait > max(HIGH_CPU_WAIT, 2 * strain.cpu) or strain.cpu + strain.wait > CPU_LIMIT for strain in strains
@@ -184,7 +186,8 @@ def _bottleneck_and_remedy(result: ScenarioResult) -> tuple[Bottleneck, str]:
     worst = max(strains, key=lambda strain: strain.cpu + strain.wait)
 
     bound = result.generator_bound
-    if bound is not None and bound.fitting_advice:  # which knows the workers' machines, and what ran out
+    # The run's own advice comes first, because it takes into account the workers' machines and what ran out.
+    if bound is not None and bound.fitting_advice:
         return bound.bottleneck, bound.fitting_advice.removesuffix(f", or {LOWER_RATE}")
     if bound is not None and bound.bottleneck is not worst.bottleneck:
         return bound.bottleneck, REMEDIES[bound.bottleneck]
@@ -196,6 +199,7 @@ def _is_latency(threshold: Threshold) -> bool:
 
 
 def _is_throughput(threshold: Threshold) -> bool:
+    # The metrics of this family, such as ``write``, also have aggregations that are no times: ``rps`` and ``count``.
     return threshold.definition.family is MetricFamily.LATENCY and not _is_latency(threshold)
 
 

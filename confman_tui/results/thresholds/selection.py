@@ -1,4 +1,8 @@
-"""Parses and validates the thresholds in the settings, and selects the thresholds that apply to a run."""
+"""Parses and validates the thresholds in the settings, and selects the thresholds that apply to a run.
+
+Write downtime can only be measured while something writes. That is either the workload or the *probe*, a small write
+that this program sends beside the load every ``probe_s`` seconds (``--probe``; 0 is off, and None is automatic).
+"""
 
 from __future__ import annotations
 
@@ -98,10 +102,14 @@ def thresholds_for_run(
     planned: Sequence[Workload],
     probe_s: float | None = None,
 ) -> tuple[Threshold, ...]:
-    """Return the thresholds that apply to one run; ``planned`` are the workloads of all planned scenarios. A threshold
-    that names no scenario is skipped if the workload does not produce its metric, unless no planned scenario does: then
-    each run reports that it lacks the data. A limit on downtime is only made optional, because the probe of an incident
-    may still show that it fails."""
+    """Return the thresholds that apply to one run; ``planned`` are the workloads of all planned scenarios.
+
+    A threshold that names no scenario is skipped if this workload does not produce its metric. If no planned scenario
+    does, it is kept, so that each run reports that it lacks the data.
+
+    A limit on write downtime is never skipped, only made optional. The probe starts to write when there is an incident,
+    so even a run without writes may fail the limit.
+    """
     own_names = {scenario}
     if scenario != DRILL_NAME:
         own_names.add(name_with_users(scenario, users))

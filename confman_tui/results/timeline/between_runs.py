@@ -1,4 +1,8 @@
-"""The findings on what happened to the cluster outside any run. They belong to the command."""
+"""The findings on what happened to the cluster outside any run, such as an election between two scenarios.
+
+The cluster is monitored for as long as the command lasts, and the ``timeline`` here covers all that time. An incident
+that a run has in its own result is left out. The others become findings of the command as a whole.
+"""
 
 from __future__ import annotations
 
@@ -68,7 +72,7 @@ class OtherIncidents(Note, frozen=True):
 
 
 def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Finding | None:
-    """Return the elections, restarts, write downtime and recoveries that none of the runs has; None without any."""
+    """Return a warning that lists the elections, restarts, write downtime and recoveries outside the runs, if any."""
     incidents = [statement for _, statement in sorted(_incidents(timeline, runs, now), key=itemgetter(0))]
     if not incidents:
         return None
@@ -76,7 +80,7 @@ def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], 
 
 
 def _shortened(incidents: list[Statement]) -> list[Statement]:
-    """Cut a long list, keeping its order. The recoveries give way first, and then those with the least downtime."""
+    """Cut a long list, keeping its order. Drop the recoveries first, then the incidents with the least downtime."""
     if len(incidents) > _MAX_LISTED:
         incidents = [incident for incident in incidents if not isinstance(incident, RecoveryBetweenRuns)] or incidents
     if len(incidents) <= _MAX_LISTED:
@@ -90,7 +94,8 @@ def _shortened(incidents: list[Statement]) -> list[Statement]:
 def long_downtime_between_runs(
     timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float, faults: Sequence[Period], usual_election_s: float
 ) -> Finding | None:
-    """Return a warning if write downtime that none of the runs has was not ours, and longer than an election."""
+    """Return a warning if write downtime outside the runs lasted longer than an election usually takes. The periods of
+    the ``faults`` that this program injected don't count towards that length."""
     outages = (
         outage for outage in timeline.outages(-inf, inf, now) if not any(_is_in_run(outage, run) for run in runs)
     )
@@ -111,10 +116,10 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
     for election, new_leader in elections:
         yield election.origin, _election_statement(election, new_leader)
     for outage in timeline.outages(-inf, inf, now):
-        is_of_election = any(
-            _overlaps(outage, election) and not election.earlier_downtime_s for election, _ in elections
+        is_listed_with_election = any(
+            _overlaps(outage, election) and not _began_during_downtime(election) for election, _ in elections
         )
-        if not (is_of_election or any(_is_in_run(outage, run) for run in runs)):
+        if not (is_listed_with_election or any(_is_in_run(outage, run) for run in runs)):
             yield outage.start, _outage_statement(outage)
     known_recoveries: set[tuple[str, float]] = set()
     for run in runs:
@@ -125,7 +130,7 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
 
 
 def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) -> list[tuple[Election, str]]:
-    """Return each change of leader that none of the runs has, with its new leader, unless it is part of a restart."""
+    """Return each change of leader outside the runs, with its new leader, unless it is part of a restart."""
     known_origins: set[float] = set()
     for run in runs:
         known_origins.update(election.origin for election in run.elections)
@@ -136,6 +141,12 @@ def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) ->
         if not (election.is_restart or timeline.is_part_of_restart_between_runs(election)):
             outside.append((election, election.new_leader))
     return outside
+
+
+def _began_during_downtime(election: Election) -> bool:
+    """Return whether writes were already down when the election began. That downtime is listed as an outage of its own,
+    and not as the election's."""
+    return bool(election.earlier_downtime_s)
 
 
 def _overlaps(outage: Outage, election: Election) -> bool:
@@ -154,7 +165,11 @@ def _outage_statement(outage: Outage) -> Statement:
 
 
 def _is_in_run(outage: Outage, run: ScenarioResult) -> bool:
-    """Return whether the outage is the run's, or only its wait for the last responses."""
+    """Return whether the outage belongs to the run.
+
+    A run sends requests until ``stopped_at``, and then waits for the last responses until ``ended``. An outage belongs
+    to it if it overlaps the sending, or if it begins during that wait and does not outlast it.
+    """
     outcome = run.outcome
     if outage.start >= outcome.stopped_at:
         return outage.start < outcome.ended and not outage.outlasts(outcome.ended)
@@ -165,7 +180,7 @@ def _election_statement(election: Election, new_leader: str) -> Statement:
     statement = ElectionBetweenRuns(
         nodes=(new_leader,),
         term=election.term_after,
-        downtime_s=None if election.earlier_downtime_s else election.without_writes_s,  # then listed as an outage
+        downtime_s=None if _began_during_downtime(election) else election.without_writes_s,
         uncertainty_s=election.write_uncertainty_s,
         is_lasting=False,
         cause=election.cause_label if election.cause is not None else "",

@@ -10,7 +10,8 @@ from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 KEY_KINDS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE, IncidentKind.VIOLATION)
 _INCIDENTS_BEFORE_VIOLATION = 3
 _SAME_TIME_S = 0.25
-"""A fault's entry may be this much later than the time that its effects have of it."""
+"""An election or outage has its own record of the fault that caused it. The fault's own incident may have a time that
+is up to this much later."""
 
 
 def importance_ranks(incidents: Sequence[Incident]) -> list[int]:
@@ -56,7 +57,8 @@ def importance_ranks(incidents: Sequence[Incident]) -> list[int]:
 
 
 def _fault_by_effect(incidents: Sequence[Incident], effects: Sequence[int], faults: Sequence[int]) -> dict[int, int]:
-    """Find the entry of the fault that each effect names as its cause: the last fault that is not later than that."""
+    """Map the index of each incident that a fault caused to the index of that fault. They are matched by time: it is
+    the last of the ``faults`` up to the time of the cause that the incident has recorded."""
     fault_times = [incidents[fault].at for fault in faults]
     fault_by_effect = {}
     for effect in effects:

@@ -125,7 +125,7 @@ def _spells(timeline: RunTimeline, node: str, start: float, end: float) -> Itera
         if condition is None:  # its state shows no problem, but its log may lag
             spells = [_Spell(*period, Condition.BEHIND) for period in timeline.lagging_periods(node, since, until)]
         elif state is NodeState.SILENT:
-            # Acknowledged writes outweigh polls.
+            # Its polls time out, but it was not down for as long as it acknowledged writes.
             silences = _without([_Spell(since, until, condition)], timeline.acknowledging_periods(node, since, until))
             spells = [spell for spell in silences if spell.end - spell.start >= DOWN_AFTER_SILENCE_S]
         else:

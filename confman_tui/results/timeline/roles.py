@@ -1,4 +1,8 @@
-"""Tracks the leader, the term and each node's state over time. Times are epoch seconds from a monotonic clock."""
+"""Tracks the leader, the term and each node's state over time. Times are epoch seconds from a monotonic clock.
+
+Two kinds of observation come in. A `ClusterView` is the state of all nodes after a poll. A `Fact` is a single change,
+such as the loss of the leader, with a more exact time.
+"""
 
 from __future__ import annotations
 
@@ -97,10 +101,11 @@ class LeadershipStart:
 
 
 def has_stepped_down(view: ClusterView, leader: str) -> bool:
-    """Return whether a leader without a term reports another role, so that it can return only by an election."""
+    """Return whether the former leader reports another role, on a system that reports no terms. There, only this shows
+    that its next leadership comes from an election, and is not the old one continued."""
     other_roles = (NodeState.FOLLOWER, NodeState.FOLLOWER_OF_DEAD, NodeState.FORMER_LEADER, NodeState.NOT_READY)
-    own = (node for node in view.nodes if node.node == leader and node.is_evidence)
-    return view.term is None and any(node.state in other_roles for node in own)
+    own_reports = (node for node in view.nodes if node.node == leader and node.is_evidence)
+    return view.term is None and any(node.state in other_roles for node in own_reports)
 
 
 class Roles:
@@ -112,7 +117,7 @@ class Roles:
         self.leader: Track[str | None] = Track()
         """The leader's base URL; None while no node led."""
         self.is_loss_presumed: Track[bool] = Track()
-        """Whether the time without a ``leader`` is only one in which its polls failed."""
+        """While ``leader`` is None: whether the leader's polls have merely failed, and its loss is not confirmed."""
         self.term: Track[int] = Track()
         """The highest term seen."""
         self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
@@ -184,7 +189,8 @@ class Roles:
         if view.term is not None and self.term.latest_value != view.term:
             self._set_term(view.at, view.term)
         self._note_step_down(view)
-        # A saved run begins long after its first leader was seen to serve.
+        # A leader is normally recorded when its LEADER_SERVING fact arrives. A saved run lacks that fact for its first
+        # leader, which began to serve long before the run.
         is_first = self._last_leader_and_term is None or self._were_all_down
         if view.leader is not None and (is_first or self._keeps_term_of_other_leader(view)):
             self._set_leader(view.at, view.leader, view.term)

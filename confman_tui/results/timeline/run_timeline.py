@@ -194,6 +194,8 @@ class RunTimeline:
         return bool(self._acknowledging)
 
     def acknowledging_periods(self, node: str, start: float, end: float) -> list[Period]:
+        """Return the periods in which the node kept acknowledging writes. The track stays true for a while after each
+        period's last acknowledgement, to bridge short gaps; that extra time is cut off here."""
         held = _periods_of(self._acknowledging.get(node), start, end + _ACKNOWLEDGEMENT_HOLDS_S)
         periods = ((since, until - _ACKNOWLEDGEMENT_HOLDS_S) for since, until in held)
         return [(since, until) for since, until in periods if since < until]
@@ -207,6 +209,8 @@ class RunTimeline:
         self._drop_cut_off_downtimes(window)
 
     def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
+        """Note which nodes serve, and move the ongoing downtime to its next state. ``event.counts`` has (time, number)
+        of the acknowledged writes. A downtime is ``retracted`` if its write was only throttled or denied."""
         if event.counts:
             for node in event.nodes:
                 _mark_acknowledging(self._acknowledging.setdefault(node, Track()), event)
@@ -241,8 +245,8 @@ class RunTimeline:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
     def outages(self, start: float, end: float, now: float | None = None) -> tuple[Outage, ...]:
-        """Return the write downtimes that the events so far show in the interval; see `outages_of`. A restart between
-        runs is none."""
+        """Return the write downtimes that the events so far show in the interval; see `outages_of`. A restart of the
+        cluster between runs does not count as downtime."""
         now = end if now is None else now
         windows = list(self.windows)
         for unsettled in (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime):
@@ -261,8 +265,8 @@ class RunTimeline:
         return election.fault is None and self.is_in_restart_between_runs(election.origin)
 
     def outages_of(self, windows: Iterable[WriteWindow], start: float, end: float, now: float) -> tuple[Outage, ...]:
-        """Return those ``windows`` that overlap the interval, unclipped and with their causes. One that lasts ends
-        ``now``."""
+        """Return those ``windows`` that overlap the interval, unclipped and with their causes. A window that is still
+        open is measured up to ``now``."""
         outages = []
         for window in windows:
             if (window.end or now) > start and window.start < end:
@@ -300,6 +304,7 @@ class RunTimeline:
 
         reach_s = outage.start_uncertainty_s + SAME_ONSET_S
         near_start = self.faults_between(outage.start - reach_s, outage.start + reach_s)
+        # `faults` also has the actions that undo a fault, such as a restart, which are not in ALL_FAULTS.
         fault = next((fault for fault in reversed(near_start) if fault.kind in ALL_FAULTS), None)
         was_stalled = window.stood_still_s > outage.seconds / 2
         return replace(outage, fault=fault, cause=OWN_STALL_CAUSE if was_stalled else "")
@@ -331,7 +336,8 @@ def _periods_of(track: Track[bool] | None, start: float, end: float) -> list[Per
 
 
 def _outage_of(window: WriteWindow, now: float) -> Outage:
-    """Return the downtime with each edge in the middle of its bounds."""
+    """Convert a window to an outage. Its start and end are each known only to lie between two bounds, so the outage
+    takes the middle of each. A window without an end is measured until write attempts ceased, or else until ``now``."""
     outage = Outage(window.start, 0.0, window.uncertainty_s, reason=window.reason, unobserved_s=window.unobserved_s)
     if window.end is None or window.seconds is None:
         ceased_at = window.end_bounds[1] if window.end_bounds is not None else now
@@ -357,7 +363,8 @@ def elected_at(election: Election) -> float:
 
 
 def shown_elected_at(election: Election) -> float:
-    """Return the epoch time of an election's line: that of the win, but not before the leader's loss was seen."""
+    """Return the epoch time that is shown for an election: when it was won, but not before the old leader's loss was
+    seen."""
     times = times_of(election)
     at_s = times.serving_s if times.elected_s is None else times.elected_s
     return elected_at(election) if at_s is None else election.origin + max(at_s, election.lost_s or 0.0)

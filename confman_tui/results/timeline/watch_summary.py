@@ -56,7 +56,7 @@ class WatchSummary:
         self.longest_leaderless_s = 0.0
         """Counts only the periods without a leader that have ended."""
         self.leaderless_periods: tuple[LeaderlessPeriod, ...] = ()
-        """The worst of those that lasted `MIN_LEADERLESS_S` or longer."""
+        """The past periods of at least `MIN_LEADERLESS_S`: first those that no election ended, the longest first."""
         self.member_changes: tuple[Fact, ...] = ()
         self.restarts: tuple[ClusterRestart, ...] = ()
         self.health = HealthRecord()
@@ -90,6 +90,7 @@ class WatchSummary:
                 self.unobserved.add(update)
                 if update.cause is Blindness.NOT_POLLED and update.end is not None:
                     self.health.skip_to(update.end)
+            # A restart is reported twice: when it is detected, and again when the nodes have settled.
             case ClusterRestart(settled_at=None):
                 self.restarts = (*self.restarts, update)[-MAX_RESTARTS:]
             case ClusterRestart() if self.restarts and self.restarts[-1].down_at == update.down_at:
@@ -139,7 +140,7 @@ class WatchSummary:
             self._on_leader(view.leader, view.term, since=view.leader_since or view.at)
         elif self._is_leaderless and view.unconfigured_leader is not None:
             self._end_leaderless_period(view.at, by_election=True)
-        # The leader may refuse its polls, or not have been polled yet.
+        # Seeing no leader means nothing if the leader's polls may be throttled or denied, or a node was not polled yet.
         elif not (view.leader_is_hidden or any(node.state is NodeState.UNKNOWN for node in view.nodes)):
             self._on_no_leader(view)
 
@@ -179,7 +180,8 @@ class WatchSummary:
             periods = [*self.leaderless_periods, LeaderlessPeriod(self._leaderless_since, at, seconds, by_election)]
             periods.sort(key=lambda period: (period.ended_by_election, -period.seconds))
             self.leaderless_periods = tuple(periods[:MAX_LEADERLESS_PERIODS])
-        # first, so that Prometheus' thread never counts this period twice
+        # The Prometheus exporter reads the total on another thread. The period is closed before it is added to the past
+        # ones, so that it is never counted twice.
         self._leaderless_since = None
         self._is_leaderless = False
         self._past_leaderless_s += seconds
