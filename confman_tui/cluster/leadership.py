@@ -2,7 +2,8 @@
 
 The nodes are polled at different moments and can disagree, so no single response decides. A response is dated by its
 poll's send time. A node *claims* to lead if its status has the leader role, and *names* the node that its status gives
-as the leader. A term is *proven* once it has a leader (claimed or named), or a majority has reached it.
+as the leader. A term is *proven* once it has a leader (claimed or named), or a majority has reached it. A *refusal* is
+a poll that was throttled or denied. An *unlisted* member is one that the cluster has, but that has no endpoint.
 
 The rules:
 - A node leads only once it claims so itself: followers name a dead leader for seconds, and a new leader too early.
@@ -12,6 +13,7 @@ The rules:
 - An unreachable leader still leads while linearizable reads through its followers succeed.
 - A leader that throttles or denies its polls still leads, until the other nodes' responses rule that out.
 - If a majority reports lower terms than a past leader's, the cluster was restored or recreated: old terms are ignored.
+  A node that still reports such an old term is said to be in a *void* term.
 
 Example: A leads B and C in term 2. C is cut off, and reports term 5 without a leader. That proves nothing, so A still
 leads. If B then names C in term 5, that term is proven: A becomes a stale leader, and C leads once it claims to.
@@ -327,7 +329,8 @@ class LeaderTracker:
         return changed
 
     def _is_about_to_serve(self, leader: NodeRecord, at: float) -> bool:
-        """Return whether a leader that was known only from its followers turns out to be only just elected."""
+        """Return whether the leader has only just been elected: its followers made it known, and it names itself, but
+        it does not claim to lead yet. It then remains the leader for up to `MAX_ELECTION_TO_SERVING_S`."""
         names_itself = leader.responding and leader.named_leader_and_term == (leader.url, self.leader_term)
         is_new = leader.led_term != self.leader_term and at - self.leader_since < MAX_ELECTION_TO_SERVING_S
         return names_itself and is_new and not leader.claims_leadership and self.leader_term >= self.proven_term
@@ -353,6 +356,7 @@ class LeaderTracker:
         """Take a follower's word for a leader that has no endpoint or is unreachable. Without such a follower, nobody
         leads. Return whether the leader changed."""
         known_leader_id = self._leader_id if self.leader is not None else None
+        # A member list without IDs gives only a count, which may show that some members have no endpoint.
         has_unnamed_members = bool(self.membership.counted and self.membership.unlisted)
         follower = follower_of_unlisted_leader(
             self.nodes.values(),

@@ -15,7 +15,9 @@ from confman_tui.core.node_log import LogLevel
 LOG_POLL_INTERVAL_S = 0.1
 _LINE_OVERHEAD_CHARS = 32
 """What a line takes besides its text, so that empty lines count too."""
-_MARKED_RANK, _ERROR_RANK = 3, 4
+_MARKED_RANK = 3
+_ERROR_RANK = 4
+"""The highest `NodeLogLine.rank`. The ranks below `_MARKED_RANK` are the values of `LogLevel`."""
 
 
 class LogState(StrEnum):
@@ -53,7 +55,11 @@ class LogSource(msgspec.Struct, frozen=True):
 
 
 class PolledLeader(msgspec.Struct, frozen=True):
-    """What the polls last showed, to which the logs' lines are held; None where that is not known."""
+    """The leader and the term according to the latest polls; None where that is not known.
+
+    A log command may begin by printing old lines. Lines about the election that the polls have just seen are known to
+    be new (see `observer.logs.remote_clock`).
+    """
 
     node: str | None = None
     term: int | None = None
@@ -88,7 +94,8 @@ class NodeLogLine:
     text: str
     """Printable, and without our secrets."""
     marked: bool = False
-    """Whether the line matches one of the launch's ``marks``, or else of the system's."""
+    """Whether the line matches a regular expression for noteworthy lines. A launch file lists these as ``marks``;
+    otherwise the system's defaults apply."""
     uncertainty_s: float = field(default=0.0, compare=False)
     """How much earlier the line may have been logged, if ``at`` is not its own time."""
     relevance: ElectionRelevance = ElectionRelevance.NONE
@@ -174,6 +181,7 @@ class BoundedLog:
                 break
             while queue and self._free_chars < 0:
                 self._drop(*queue.popleft())
+            # If only the beginning of a repeated message was dropped, drop its other lines too, such as stack frames.
             while queue and retention is _Retention.REPEAT and queue[0][1].continues:
                 self._drop(*queue.popleft())
 
@@ -188,9 +196,11 @@ class BoundedLog:
     def _queue_key(self, line: NodeLogLine) -> tuple[_Retention, int]:
         repeat_rank = self._repeat_ranks.get(line.node)
         if line.relevance:
+            # Election events of any level share a queue, so that the oldest election goes first, and as a whole. That
+            # queue has the highest rank, because it may hold errors, which `lines` must find.
             if repeat_rank is not None and line.relevance is ElectionRelevance.ROUTINE:
                 return _Retention.REPEATED_ROUTINE_EVENT, _ERROR_RANK
-            return _Retention.EVENT, _ERROR_RANK  # one queue, so that the oldest election goes first, and as a whole
+            return _Retention.EVENT, _ERROR_RANK
         if repeat_rank is not None:
             return _Retention.REPEAT, max(repeat_rank, line.rank)
         rank = line.rank
@@ -214,7 +224,7 @@ class BoundedLog:
         """Return the lines in order of time; those of the same time in the order in which they were added."""
         lines = []
         for serial, line in merge(*(queue for (_, rank), queue in self._queues.items() if rank >= min_rank)):
-            if min_rank and line.rank < min_rank:
+            if min_rank and line.rank < min_rank:  # a queue of events or repeats also holds lines below its own rank
                 continue
             if repeats := self._dropped_repeats.get(serial):
                 lines.append(replace(line, dropped_repeats=line.dropped_repeats + repeats))

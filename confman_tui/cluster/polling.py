@@ -124,7 +124,11 @@ def _reject_bad_response(status: int, headers: httpx.Headers, body: bytes) -> No
 
 
 class _NodePoller:
-    """Polls one node. A poll may take several requests: to log in, to reconnect, or if the system needs them."""
+    """Polls one node. A poll may take several requests: to log in, to reconnect, or if the system needs them.
+
+    The system supplies a "parser", which says what to request next, and builds the status from the responses. It may
+    cache parts of the status from one poll to the next.
+    """
 
     def __init__(
         self,
@@ -355,6 +359,7 @@ class Poller:
         return self._clock() - seen_at < RECENT_STATUS_S
 
     def skip_next_poll(self, node: str) -> None:
+        """Leave out one poll, for a caller that sends a request in its place. A new schedule's first poll is sent."""
         self._nodes_to_skip_once.add(node)
 
     def set_interval(self, poll_s: float) -> None:

@@ -137,7 +137,7 @@ class NodeState(StrEnum):
 
     UNKNOWN = "unknown"
     LEADER = "leader"
-    """Claims to lead in the highest term seen, so it serves writes."""
+    """Is accepted as the leader by the rules of `cluster.leadership`, so it serves writes."""
     ELECTED = "elected"
     """Reports its own address as the leader's, but not yet the leader role, so it does not serve yet."""
     FORMER_LEADER = "former_leader"
@@ -152,14 +152,14 @@ class NodeState(StrEnum):
     FOLLOWER_OF_DEAD = "follower_of_dead"
     """Ready, but reports a leader that does not respond or no longer leads."""
     STALE_LEADER = "stale_leader"
-    """Claims to lead, but in a term lower than the highest seen."""
+    """Claims to lead, but the other nodes' responses rule that out, for example by a leader in a higher term."""
     NOT_READY = "not_ready"
     REFUSED = "refused"
     SILENT = "silent"
     """Accepts connections but does not respond."""
     UNKNOWN_SYSTEM = "not_confman"
-    NOT_CONFMAN = UNKNOWN_SYSTEM  # its released name
     """Not recognised as a node of the expected system and cluster, or its certificate is not trusted."""
+    NOT_CONFMAN = UNKNOWN_SYSTEM  # its released name
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
     SERVER_ERROR = "server_error"
@@ -190,7 +190,8 @@ FAILED_STATES = frozenset(FAILED_POLL_STATES.values())
 NO_RESPONSE_STATES = FAILED_STATES | {NodeState.UNKNOWN, NodeState.REMOVED}
 """Nothing valid is known of the node: it failed, was removed, or was not polled yet."""
 SILENT_STATES = NO_RESPONSE_STATES - {NodeState.WRONG}
-"""Nothing that responds at the node's address shows that the system works there."""
+"""There is no sign that the expected system runs at the node's address. This is wider than `NodeState.SILENT`: the node
+may also be down, or another program may respond."""
 UNREACHABLE_STATES = frozenset({NodeState.REFUSED, NodeState.SILENT})
 """Nothing at all responds at the node's address."""
 ALARMING_STATES = FAILED_STATES | {NodeState.STALE_LEADER}
@@ -264,7 +265,7 @@ class ClusterView:
     at: float
     nodes: tuple[NodeView, ...]
     leader: str | None = None
-    """The node that claims to lead in the highest term seen, or None. It may be reachable only by its followers, or
+    """The leader by the rules of `cluster.leadership`, or None. It may be reachable only by its followers, or
     have no endpoint and appear as its `Member.label`: send requests to `write_endpoint`."""
     term: int | None = None
     leader_since: float | None = None

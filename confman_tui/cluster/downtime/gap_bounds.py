@@ -1,6 +1,7 @@
 """Computes between which times a gap's writes became impossible, and possible again. No I/O.
 
-Let A be the acknowledgement before the gap, and B the one after it. Under load:
+A gap is the time between two consecutive acknowledgements of writes. Let A be the acknowledgement before the gap, and
+B the one after it. Under load:
 
     earliest start   A, or a later poll at which the leader that was then lost still led
     latest start     the first attempt after A, plus the longest usual latency
@@ -11,8 +12,10 @@ Three things show that B's node accepted no write:
 
 - A write to it failed. Failures at other nodes prove nothing, since users keep trying a dead leader.
 - A poll showed that neither it nor the next leader led.
-- B's write, or one acknowledged with it, was held up. That counts until 100 ms or twice the usual latency before B, but
-  not beyond an election just before B: a new leader's first write may be slow by itself, above all on a busy machine.
+- B's write, or one acknowledged with it, took longer than a normal write can: 100 ms or twice the usual latency,
+  whichever is more. It may have been processed normally for that long before B, but until then it was held up. If a
+  leader was elected just before B, this evidence ends with the election at the latest, because a new leader's first
+  write may be slow by itself, above all on a busy machine.
 
 The lower bound of the length runs from the latest start to the earliest end. The upper bound runs between the other
 two, plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
@@ -39,20 +42,24 @@ SLOW_WRITE_FACTOR = 2.0
 SLOW_WRITE_S = 0.1
 """A faster write never counts as delayed: even the first write to a new leader may take 50 ms."""
 SLOW_FIRST_WRITE_S = 1.0
-"""Replaces `SLOW_WRITE_S` while the cluster's usual latency is not known yet."""
+"""The longer limit for writes that may be slow for an ordinary reason: while the cluster's usual latency is not known
+yet, and after an idle time, when a write may have to connect first."""
 
 
 @dataclass(frozen=True, slots=True)
 class GapStart:
-    """The start of a gap; with ``from_poll``, a leader poll, as no write was attempted."""
+    """When a gap began."""
 
     start: float
+    """The previous acknowledgement. After an idle time, it is the first attempt or the lost leader's last poll."""
     latest: float
     """The latest time at which writes may have become impossible."""
     leader_last_seen: float | None = None
+    """The last poll after ``start`` at which a leader still led that was then lost."""
     cold: bool = False
     """Whether the gap begins with the first attempt after an idle time, which may have had to connect first."""
     from_poll: bool = False
+    """Whether ``start`` is the lost leader's last poll, because no write was attempted at that time."""
 
     @property
     def earliest(self) -> float:
@@ -65,7 +72,11 @@ class GapBounds(msgspec.Struct, frozen=True):
     start: tuple[float, float]
     end: tuple[float, float]
     proven: bool
-    """Whether the lower bound is above zero. Otherwise the cluster may only have been slow or idle."""
+    """Whether writes were certainly impossible for a time. Otherwise the cluster may only have been slow or idle.
+
+    The lower bound must exceed `EDGE_MARGIN_S`. If it rests only on a delayed write, and on no failed write or poll,
+    that delay must also have no ordinary explanation (see `SLOW_FIRST_WRITE_S`).
+    """
 
     @property
     def likely_s(self) -> float:
@@ -114,23 +125,31 @@ def bounds_of_gap(
     earliest_end = max(latest_start, unwritable_at or latest_start)
     earliest_end = max(earliest_end, _held_up_until(record, ack, usual))
     if usual.has_enough_samples:
-        is_unusual = not gap_start.cold or acked_at - gap_start.earliest + 2 * EDGE_MARGIN_S >= SLOW_FIRST_WRITE_S
-    else:  # the very first write has nothing to be compared with
-        is_unusual = usual.longest_s > 0 and is_overdue(acked_at - sent_at, usual)
+        upper_bound_s = acked_at - gap_start.earliest + 2 * EDGE_MARGIN_S
+        may_have_been_connecting = gap_start.cold and upper_bound_s < SLOW_FIRST_WRITE_S
+        does_delay_count = not may_have_been_connecting
+    else:
+        has_earlier_writes = usual.longest_s > 0  # the very first write has nothing to be compared with
+        does_delay_count = has_earlier_writes and is_overdue(acked_at - sent_at, usual)
     return GapBounds(
         (gap_start.earliest - EDGE_MARGIN_S, latest_start),
         (earliest_end, acked_at + EDGE_MARGIN_S),
-        proven=earliest_end - latest_start > EDGE_MARGIN_S and (is_unusual or unwritable_at is not None),
+        proven=earliest_end - latest_start > EDGE_MARGIN_S and (does_delay_count or unwritable_at is not None),
     )
 
 
 def _held_up_until(record: WriteRecord, ack: Ack, usual: UsualLatency) -> float:
-    """Return until when delayed writes show that none was accepted; minus infinity if none was delayed."""
+    """Return the last time at which a delayed write was still held up; minus infinity if no write was delayed.
+
+    Example: a write is sent at 10 s and acknowledged at 12 s. A normal write may take 0.1 s, so the result is 11.9 s.
+    If the node was elected meanwhile, and a poll at 11.75 s was the last at which it did not lead, it is 11.75 s.
+    """
     acked_at, sent_at, _, _ = ack
     slow_s = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * usual.longest_s)
     # A new write may overtake those that have waited, so look at the acknowledgements just after it too.
-    released = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
-    waited_s = max(slot.longest_latency_s - (slot.last_at - acked_at) for slot in released)
+    summaries = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
+    # Each summary covers the writes acknowledged within 20 ms. Count only the part of their wait before `acked_at`.
+    waited_s = max(summary.longest_latency_s - (summary.last_at - acked_at) for summary in summaries)
     if max(waited_s, acked_at - sent_at) <= slow_s:
         return -inf
     before_election = record.evidence.last_poll_before_election(acked_at - MIN_DOWNTIME_S, acked_at)

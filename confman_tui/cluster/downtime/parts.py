@@ -1,13 +1,17 @@
 """Divides a write downtime into parts, each with its own cause. No I/O.
 
-A write downtime is a time in which no write was acknowledged. `DowntimeDivider.divide` takes three steps:
+A write downtime is a time in which no write was acknowledged. `DowntimeDivider.divide` takes five steps:
 
 1. The polls cut the downtime into "stretches", each with one leader or without any.
-2. The stretches are smoothed, so that an ordinary election is a single one. These times count as "no leader" too:
+2. Consecutive stretches without a leader get one common cause, such as "no leader" if the leader changed.
+3. A brief stretch in which the polls only failed to reach the leader is added to its neighbour. Step 2 comes first, so
+   that this does not remove a short election.
+4. Elections are widened, so that an ordinary one is a single stretch. Step 3 comes first, so that a late poll is not
+   taken for an election. These times count as "no leader" too:
    - the time since a fault removed the old leader, which may go on claiming to lead;
    - without a fault, the old leader's last `_FALTERING_S`, if the downtime or a missed poll began only then;
    - the new leader's time, if that is less than `NEW_LEADER_GRACE_S`.
-3. A stretch without a leader becomes one part. In a stretch with a leader, the failed writes tell whether that leader
+5. A stretch without a leader becomes one part. In a stretch with a leader, the failed writes tell whether that leader
    was slow or refused them. They are counted by "slot": the `_SLOT_S` in which they were sent.
 
 Example: writes time out from 0 s. The leader misses a poll at 20 s and at 61 s, and is lost at 63 s. Another leads from
@@ -81,6 +85,7 @@ class Failure(NamedTuple):
     """None if it hung on a node that could not have served."""
     timeout_s: float | None = None
     could_have_served: bool = True
+    """False if the write's node hung or was cut off. Such a failure says nothing about how the cluster writes."""
 
 
 class DowntimeDivider:
@@ -133,11 +138,11 @@ class DowntimeDivider:
         if len(parts) > 1:
             return fitted(parts, seconds)
 
-        # With a single cause, the window's own reason is used, unless the part says more.
+        # The window has a reason of its own, which describes how the downtime ended. With a single cause, prefer that.
         reason = window.reason
         if reason is None:
             return ()
-        if parts and _says_more(parts[0], reason):
+        if parts and _overrides_reason(parts[0], reason):
             return fitted(parts, seconds)
         return (DowntimePart(reason.kind, seconds, reason.timeout_s),)
 
@@ -190,10 +195,11 @@ class DowntimeDivider:
             is_in_stretch = led.start - _MIN_PART_S <= fault.at <= led.end + POLL_LAG_S
             if fault.node != led.leader or not is_in_stretch:
                 continue
+            undoes_a_fault = fault.kind not in ALL_FAULTS  # a restart, resume or heal
             if fault.kind.removes_node:
                 removed_at = removed_at or fault.at
-            elif fault.kind not in ALL_FAULTS and fault.at < led.end - _FALTERING_S:
-                removed_at = None  # the fault was undone, and the leader went on
+            elif undoes_a_fault and fault.at < led.end - _FALTERING_S:
+                removed_at = None  # the leader went on leading afterwards
         return removed_at
 
     def _parts_of(self, stretch: _Stretch) -> list[DowntimePart]:
@@ -239,8 +245,12 @@ def _without_brief_changes(parts: Sequence[DowntimePart]) -> list[DowntimePart]:
     ]
 
 
-def _says_more(only_part: DowntimePart, reason: DowntimeReason) -> bool:
-    """Return whether a downtime's single part says more than its reason, which describes how it ended."""
+def _overrides_reason(only_part: DowntimePart, reason: DowntimeReason) -> bool:
+    """Return whether a downtime's single part describes it better than the window's ``reason`` does.
+
+    That is so if the reason names two causes ("no leader at first, then ..."), although only one part was found. It is
+    also so if a leader was there for too long to have been one that had already stopped working.
+    """
     return reason.after_election or (only_part.had_leader and only_part.seconds >= _FALTERING_S)
 
 
@@ -256,7 +266,7 @@ def _with_neighbours(stretches: Sequence[_Stretch]) -> Iterator[tuple[_Stretch |
 
 
 def _with_elections_named(stretches: Sequence[_Stretch]) -> list[_Stretch]:
-    """Give consecutive stretches without a leader one cause. A long one in which nothing was seen keeps its own."""
+    """Give consecutive stretches without a leader one cause. Long unobserved stretches keep their own."""
     groups = [list(group) for _, group in groupby(stretches, key=lambda stretch: stretch.leader)]
     named: list[_Stretch] = []
     for position, group in enumerate(groups):
@@ -267,32 +277,33 @@ def _with_elections_named(stretches: Sequence[_Stretch]) -> list[_Stretch]:
         adjacent_leaders = {other[0].leader for other in with_neighbours} - {None}
         cause = _common_cause(group, has_leader_changed=len(adjacent_leaders) > 1)
         for stretch in group:
-            named.append(stretch if _is_unseen(stretch) else stretch._replace(why_no_leader=cause))
+            named.append(stretch if _is_long_unobserved(stretch) else stretch._replace(why_no_leader=cause))
     return _joined(named)
 
 
 def _common_cause(leaderless: Sequence[_Stretch], *, has_leader_changed: bool) -> DowntimeKind | None:
-    unseen = [stretch for stretch in leaderless if _is_unseen(stretch)]
-    seen_s = sum(stretch.seconds for stretch in leaderless if not _is_unseen(stretch))
-    if unseen and seen_s < _MIN_PART_S:
-        return unseen[0].why_no_leader
+    unobserved = [stretch for stretch in leaderless if _is_long_unobserved(stretch)]
+    observed_s = sum(stretch.seconds for stretch in leaderless if not _is_long_unobserved(stretch))
+    if unobserved and observed_s < _MIN_PART_S:
+        return unobserved[0].why_no_leader
     # A leader that does not respond and is then replaced was no leader all along.
     if has_leader_changed or any(stretch.why_no_leader is DowntimeKind.NO_LEADER for stretch in leaderless):
         return DowntimeKind.NO_LEADER
     return max(leaderless, key=lambda stretch: stretch.seconds).why_no_leader
 
 
-def _is_unseen(stretch: _Stretch) -> bool:
+def _is_long_unobserved(stretch: _Stretch) -> bool:
+    """Return whether no node was polled, or none could be reached, for long enough to make a part."""
     return stretch.why_no_leader in (None, DowntimeKind.UNREACHABLE) and stretch.seconds >= _MIN_PART_S
 
 
 def _without_late_polls(stretches: Sequence[_Stretch]) -> list[_Stretch]:
-    """Give a short stretch in which the leader was only out of sight to the stretch beside it."""
+    """Add each short stretch to its neighbour, if the polls showed no leader then but no member said there was none."""
     kept = []
     for before, stretch, after in _with_neighbours(stretches):
         neighbour = before or after
-        is_out_of_sight = stretch.leader is None and stretch.why_no_leader is not DowntimeKind.NO_LEADER
-        if is_out_of_sight and stretch.seconds < _MIN_PART_S and neighbour is not None:
+        may_have_had_leader = stretch.leader is None and stretch.why_no_leader is not DowntimeKind.NO_LEADER
+        if may_have_had_leader and stretch.seconds < _MIN_PART_S and neighbour is not None:
             kept.append(neighbour._replace(start=stretch.start, end=stretch.end))
         else:
             kept.append(stretch)

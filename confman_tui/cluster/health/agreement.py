@@ -8,6 +8,9 @@
 Members are polled at different moments, and may lag, so their polls often differ briefly. Such a difference becomes a
 "conflict", with a health finding, only when it has lasted for `FAILURE_GRACE_S`. Until then its members are at most
 "suspects".
+
+`EndpointReports.serves` also takes the time since which a member has named its present leader. That time only tells
+"fails" from "unknown", and this module counts both as not serving.
 """
 
 from __future__ import annotations
@@ -191,11 +194,15 @@ class ContradictionFinder:
 
 
 def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[set[str], set[str]]:
-    """Return the names of leaders that serve at the same time, in two sets: those that have done so for too long to be
-    of one cluster, and those that have done so only briefly."""
+    """Find members that each claim to lead, and serve at the same time. Return their names as (lasting, brief).
+
+    Two rivals are lasting if both still served a request more than `FAILURE_GRACE_S` after the later one began to
+    lead. Otherwise they are brief: they may be an old and a new leader that were polled at different moments.
+    """
     lasting_rivals: set[str] = set()
     brief_rivals: set[str] = set()
-    # A node that names an old leader may be served through it, since that one forwards to its successor.
+    # Followers are left out. One that still names the old leader may serve too, because the old leader forwards its
+    # requests to the new one.
     leaders = [(member, member.poll.leader) for member in responding if member.poll and member.poll.role == "leader"]
     for (first, named_by_first), (second, named_by_second) in combinations(leaders, 2):
         if named_by_first == named_by_second:
@@ -221,7 +228,9 @@ def _deposed_leader_conflicts(
         supporters = [poll.node for poll in polls.values() if poll.leader == polls[name].leader]
         if membership.spare_votes(supporters) >= 0:
             followed_by_majority.append(name)
-    if len(followed_by_majority) != 1 or any(poll.has_only_role for poll in polls.values()):
+    # If a status has only a role and names no leader, whom that node follows is our assumption, and proves nothing.
+    is_support_assumed = any(poll.has_only_role for poll in polls.values())
+    if len(followed_by_majority) != 1 or is_support_assumed:
         return {}
     deposed = leaders.difference(followed_by_majority)
     return {name: DeposedLeaderServes(deposed=name, followed=followed_by_majority[0]) for name in deposed}

@@ -83,6 +83,7 @@ def assess(
         failures.append(outage)
 
     findings = list(failures)
+    # A leader without an endpoint can't be polled, but its followers show that it is there.
     follows_unlisted = unlisted_leader is not None and any(member.role is Role.FOLLOWER for member in members)
     for member in members:
         findings += _member_findings(member, has_leader or follows_unlisted)
@@ -201,7 +202,8 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
     if not voters:
         # An etcd learner lists no members, and keeps naming a leader that is gone.
         return NoVoterObserved()
-    if may_serve or any(member.evidence.conflict for member in members):
+    members_contradict = any(member.evidence.conflict for member in members)  # which has a finding of its own
+    if may_serve or members_contradict:
         return None
 
     quorum = quorum_of(health.voter_count)
@@ -229,7 +231,8 @@ def _spare_voters(voters: Sequence[MemberHealth], quorum: int) -> int:
     """Return the number of voters that may work, minus the quorum."""
     spare = sum(map(_may_replicate, voters)) - quorum
     if all(_may_replicate(voter) or _only_fails_to_apply(voter) for voter in voters):
-        return max(0, spare)  # the leader has committed, so a majority stores what it does not apply
+        # The entries that these followers fail to apply were committed, so a majority stores them: there is a quorum.
+        return max(0, spare)
     return spare
 
 
@@ -301,6 +304,7 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
     """Yield the first finding that applies to the member, if any does."""
     about = (member.name,)
     evidence = member.evidence
+    # Without a leader, a sound member is not ready and serves nothing either.
     may_only_lack_leader = not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice)
     if evidence.refuses_polls:
         yield of_members.MemberRefusesPolls(members=about, error=member.error)

@@ -27,8 +27,9 @@ class SeenFinding:
     last_at: float = 0.0
     """The time of the latest assessment that had it."""
     without_timeout: HealthFinding | None = None
-    """The latest form of the finding that was neither a timeout nor an error response. It describes a problem that
-    has ended, because a killed node's polls may end so while it starts again."""
+    """The latest form of the finding that was neither a timeout nor an error response. It replaces ``finding`` once
+    the problem has ended. While a killed node starts again, its polls may time out or get errors, and those last
+    moments should not describe the whole time in which it was down."""
 
     @property
     def text(self) -> str:
