@@ -1,4 +1,7 @@
-"""Decides what an experiment has shown: its *answer*, such as "B is worse". `words` puts that into words.
+"""Decides what an experiment has shown: its *answer*, such as "B is worse". `ab.words` has the sentences for it.
+
+An experiment compares two *sides*, A and B, by many *samples* of each. A sample runs each of the experiment's *loads*
+(its scenarios, or one drill round) on a new cluster. Each load has one *main* metric, such as its throughput.
 
 If the samples of just one side failed, for example by losing writes, that is the answer. Otherwise it comes from the
 few metrics that users feel (`is_in_answer`). The other metrics are reported *beside* the answer, and don't change it.
@@ -66,7 +69,9 @@ class SampleReason(msgspec.Struct, frozen=True):
     """One kind of failure or warning among the samples."""
 
     code: int
+    """The exit code; 0 for a warning."""
     word: Reason
+    """The kind's short name, as a headline shows it."""
     hits: Mapping[SideName, int]
     """How many samples of each side have it."""
     totals: Mapping[SideName, int]

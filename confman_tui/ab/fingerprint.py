@@ -132,7 +132,7 @@ class SideIdentity:
             if field.name not in _NOT_IN_LAUNCH_HASH:
                 hashed_fields[field.name] = getattr(spec, field.name)
 
-        nodes = _sample_nodes(spec, self.settings.demo_nodes)
+        nodes = _made_up_nodes(spec, self.settings.demo_nodes)
         for name in _COMMAND_FIELDS:
             words = hashed_fields.get(name)
             if words:
@@ -175,7 +175,7 @@ class SideIdentity:
         for index, word in enumerate(words):
             if index != program_index:
                 hashed_words.append(self._move_path_to_build(word, here))
-            elif all(programs):
+            elif all(programs):  # they are in the build, where only their content counts
                 hashed_words.append("")
             elif os.sep in word:  # a program that was not found has no content, so its name must count
                 hashed_words.append(f"{_HERE}/{word}")
@@ -209,7 +209,7 @@ class SideIdentity:
         return flag + equals
 
 
-def _sample_nodes(spec: LaunchSpec, count: int) -> list[Placeholders]:
+def _made_up_nodes(spec: LaunchSpec, count: int) -> list[Placeholders]:
     """Return each node's placeholders, with made-up folders and ports."""
     ports = [0] * len(spec.ports)
     nodes = [

@@ -64,7 +64,8 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
 
 
 def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experiment) -> Iterator[Remark]:
-    """Yield a remark for each reason; the first on each kind of violation has the example of its first sample."""
+    """Yield a remark for each failure or warning. The first remark on each kind of violation also has an example: the
+    history of one key, from the first sample that had the violation."""
     findings = list(chain.from_iterable(sample.findings for sample in experiment.samples))
     shown_kinds = set()
     for reason in reasons:
@@ -73,6 +74,7 @@ def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experim
         if finding is not None and finding.example is not None:
             kind, advice = kind_and_advice(finding)
             remark = replace(remark, kind=kind, advice=advice)
+            # Reads that are not linearizable need no example if the system does not promise that they are.
             if finding.example.kind not in shown_kinds and (reason.code or not expected_reads_text(finding)):
                 shown_kinds.add(finding.example.kind)
                 remark = replace(remark, example=example_table(finding.example))

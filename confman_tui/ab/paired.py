@@ -170,7 +170,11 @@ def _compare(row: _PairedValues, result: PairedResult | None) -> MetricCompariso
 def _with_sensitivity(
     compared: MetricComparison, row: _PairedValues, result: PairedResult, mean_of_a: float
 ) -> MetricComparison:
-    """Add the smallest change that the experiment would have found, and the pairs that a small change needs."""
+    """Add the smallest change that the experiment would have found, and the pairs that a small change needs.
+
+    A change counts only if it is at least the metric's ``min_change``, and takes the value to the metric's ``floor``,
+    below which all values count as equal. The metric's ``small_change`` says how large a "small" change is.
+    """
     metric = row.metric
     can_estimate = metric.is_relative and mean_of_a > 0 and result.deviation and math.isfinite(result.needed_t)
     if not can_estimate:

@@ -147,7 +147,8 @@ def _for_samples(
         common_warmup_s = None
     else:
         common_warmup_s = max(_warmup_of(side) for side in sides.values())
-    # if only one side had the relay, its own cost would count as an effect of the latency
+    # For --demo-rtt, the nodes may have to talk through a relay that delays their messages. If only one side had that
+    # relay, its own cost would count as an effect of the latency.
     both_need_relay = "demo-rtt" in varied_flags and any(side.settings.demo_relay for side in sides.values())
 
     adjusted = {}
@@ -223,7 +224,7 @@ def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Fla
 
 def _variants(settings: Settings, flags: Flags) -> list[_Variant]:
     """Return the variant of A and that of B: two builds, or one build or the demo cluster with two varied values."""
-    builds = settings.words
+    builds = settings.words  # the positional arguments
     variation = settings.vary
     is_demo = bool(flags.get("demo"))
     if is_demo:
@@ -300,8 +301,11 @@ def _warmup_of(side: ResolvedSettings) -> float:
 
 
 def _for_one_sample(settings: Settings, warmup_s: float | None) -> Settings:
-    """Drop what the settings file or the environment sets for other runs, such as repeats or a folder to keep. Each
-    scenario starts from the seeded data, since a faster build would leave the next one a fuller store."""
+    """Drop what the settings file or the environment sets for other runs, such as repeats or a folder to keep.
+
+    With several scenarios, ``fresh`` makes each of them start from the seeded data. Otherwise a faster build would
+    write more in one scenario, and so begin the next with a fuller store.
+    """
     return replace(
         settings,
         warmup_s=settings.warmup_s if warmup_s is None else warmup_s,

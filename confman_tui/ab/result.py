@@ -1,4 +1,9 @@
-"""The result of an experiment: its answer and verdict as values, and as JSON."""
+"""The result of an experiment: its answer and verdict as values, and as JSON.
+
+The *answer* says how B compares with A, such as "B is worse": ``decision`` is its value, and ``answer`` its sentence.
+The *verdict* says whether the command passed, and gives the exit code. Its reasons come from three places: the
+experiment's ``troubles`` (why it ended early or could not be saved), the samples, and the comparison.
+"""
 
 from __future__ import annotations
 
@@ -73,6 +78,7 @@ class ExperimentResult:
     @cached_property
     def verdict(self) -> Verdict:
         of_samples = verdict_from_reasons([*self.experiment.troubles, *self.sample_reasons]).reasons
+        # Without --fail-on, `as_counted_by` turns the comparison's reasons into warnings.
         own = (as_counted_by(self.experiment, None, Finding.of_saved_reason(reason)) for reason in self._own_reasons())
         return verdict_of_reasons([*of_samples, *reasons_of(filter(None, own))])
 
@@ -93,7 +99,8 @@ class ExperimentResult:
         if worse:
             word = self.short_answer if decision.worse else f"{words.metrics_text(worse)} worse"
             yield ExitReason(EXIT_REGRESSION, f"worse: {worse_metrics_text(self.comparisons)}", Reason(word))
-        if experiment.is_aa_test and not experiment.same_spec:
+        is_unintended_aa_test = experiment.is_aa_test and not experiment.same_spec
+        if is_unintended_aa_test:
             yield ExitReason(unproven, words.differences_text(experiment), _AA_TEST)
         if experiment.may_be_aa_test and experiment.fail_on_worse:
             yield ExitReason(EXIT_OK, words.differences_text(experiment), _NO_KNOWN_DIFFERENCE)

@@ -2,7 +2,8 @@
 
 A *pair* is one sample of A and one of B, each on a new cluster. A sample is *disturbed* if this program stood still
 during it, as when the machine slept. Its pair is then dropped and taken again. The experiment gives up if that happens
-too often, if a side's files change, or if a side's first sample can't be measured.
+too often, if a side's files change, or if a side's first sample can't be measured. Why it ended early, or could not be
+saved, is recorded in its ``troubles``.
 """
 
 from __future__ import annotations
@@ -72,7 +73,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         chance: Random | None = None,
     ) -> None:
         super().__init__()
-        self._was_busy = False
+        self._has_warned_of_busy_machine = False
         self.result = ExperimentResult(plan.experiment)
         self._plan = plan
         self._make_local_cluster = make_local_cluster
@@ -160,8 +161,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         return False
 
     def _warn_once_of_busy_machine(self, taker: SampleTaker) -> None:
-        if taker.is_on_busy_machine and not (self._was_busy or self._is_over):
-            self._was_busy = True
+        if taker.is_on_busy_machine and not (self._has_warned_of_busy_machine or self._is_over):
+            self._has_warned_of_busy_machine = True
             self._report_progress(busy_machine_warning(taker.machine, "a small difference may not show"))
 
     def _retake_or_give_up(self, pause: Pause) -> None:

@@ -1,5 +1,9 @@
 """Pairs the runs of two sides by scenario and step, and compares each pair.
 
+The sides are the old and the new runs. A *series* runs a load in several *steps*, such as with more and more users.
+Each step is saved as a run of its own, whose ``parent`` is the series. A *sweep* is a series over the number of keys.
+A capacity search is a series with an ``objective``, and its steps are called trials.
+
 Each side's runs are expanded to their repeats and steps, and grouped by `_PairKey`. Old and new runs with the same key
 are compared; a key that only one side has is reported as a problem.
 """

@@ -1,4 +1,10 @@
-"""Reads saved runs and writes their report files: for named runs, and for those that this process has just finished."""
+"""Reads saved runs and writes their report files: for named runs, and for those that this process has just finished.
+
+A report is a list of pages, usually one for each run. `led_by_verdict` puts the verdict on all of them at its top.
+Several runs may get an overview too: a comparison, or the summary of a *suite* (scenarios that were started together).
+An *experiment* (``confman-tui ab``) and a *hunt* (``confman-tui hunt``) each consist of many runs on new clusters,
+called samples and trials, and get a report of their own.
+"""
 
 from __future__ import annotations
 
@@ -67,21 +73,21 @@ def _overview_of_suite(runs: Sequence[StoredRun], command: CommandResult) -> Res
 
 def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
     """Load the runs; return them as one command, which has the verdict, and a page for each."""
-    experiment = _only(runs, saved_experiment, "an experiment")
+    experiment = _read_if_named_alone(runs, saved_experiment, "an experiment")
     if experiment is not None:
         result = ExperimentResult(experiment)
         comparisons = [_with_histograms(comparison, runs[0].folder.parent) for comparison in result.comparisons]
         return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
-    hunt = _only(runs, saved_hunt, "a hunt")
+    hunt = _read_if_named_alone(runs, saved_hunt, "a hunt")
     if hunt is not None:
         hunt_result = HuntResult(hunt)
-        return CommandResult((hunt_result,), runs[0].command_findings), [_hunt_page_with_lanes(store, hunt_result)]
+        return CommandResult((hunt_result,), runs[0].command_findings), [_hunt_page_with_graphs(store, hunt_result)]
     loaded = [load_with_earlier_repeats(run) for run in runs]
     return command_of(loaded), [saved_page(data) for data in loaded]
 
 
-def _hunt_page_with_lanes(store: RunStore, result: HuntResult) -> ResultPage:
-    """Add the lanes and graphs of the trial whose violation is shown, unless its run has been removed."""
+def _hunt_page_with_graphs(store: RunStore, result: HuntResult) -> ResultPage:
+    """Add the graphs over time of the trial whose violation is shown, unless its run has been removed."""
     page = hunt_page(result)
     trial = result.shown_trial
     if trial is None or not trial.run_id:
@@ -108,7 +114,9 @@ def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = Fa
     return render_html(pages)
 
 
-def _only(runs: Sequence[StoredRun], read: Callable[[StoredRun], _Parent | None], noun: str) -> _Parent | None:
+def _read_if_named_alone(
+    runs: Sequence[StoredRun], read: Callable[[StoredRun], _Parent | None], noun: str
+) -> _Parent | None:
     """Return the experiment or hunt that ``read`` finds in a run; raise UsageError if there are runs beside it."""
     for run in runs:
         parent = read(run)
@@ -250,6 +258,7 @@ class _CommandReports:
         self._store = store
         self._verbose = verbose
         self._formats = dict.fromkeys(formats)
+        """Each is either a format, for one report per run, or the name of a file for one report on all runs."""
         self._runs: Sequence[StoredRun] = ()
         with contextlib.suppress(ResultsError):  # without an output folder, the command has failed already
             self._runs = store.stored(_runs_of_this_process(store.runs(since=began)))
@@ -279,6 +288,7 @@ class _CommandReports:
         except ConfmanTuiError as error:
             self.command = command.with_finding(unsaved_file_finding(str(error)))
             return
+        # The job summary gets each run once: from its own Markdown report or, without those, from the file on all runs.
         if format == MARKDOWN and (path is None or MARKDOWN not in self._formats):
             self.job_summaries.append(text)
 

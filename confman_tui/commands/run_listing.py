@@ -1,4 +1,10 @@
-"""Formats the list of saved runs, and the details of one run, as text or JSON."""
+"""Formats the list of saved runs, and the details of one run, as text or JSON.
+
+Some runs belong together. A *suite* is the scenarios that were started together. A *series* runs a load in several
+*steps*, each of which is saved as a run. An *experiment* (``confman-tui ab``) and a *hunt* (``confman-tui hunt``)
+consist of many runs on new clusters. They are the kinds with ``starts_own_clusters``, and have an answer, such as
+"B is worse", besides their verdict.
+"""
 
 from __future__ import annotations
 
@@ -251,7 +257,7 @@ def _page_of_run_data(data: RunData) -> ResultPage:
 
 def run_details_json(run: StoredRun) -> str:
     document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
-    early = EarlyElections(run.folder)
+    early = EarlyElections(run.folder)  # completes the elections that earlier versions have saved
     try:
         result = run.result()
         series = run.series()

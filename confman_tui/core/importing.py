@@ -23,8 +23,9 @@ def collector_paused() -> Iterator[None]:
     try:
         yield
     finally:
+        # Freezing and unfreezing moves all objects to the oldest generation without searching them. It would also
+        # undo an earlier `gc.freeze`, so it is left out then.
         if not are_objects_frozen():
-            # moves them to the oldest generation without a search
             gc.freeze()
             gc.unfreeze()
         if was_enabled:

@@ -20,7 +20,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 
 HEALED = 2
-"""A flag like `BEHIND`: the key was wrong on a node at first, but correct when read again."""
+"""A flag beside `BEHIND` (a node had not caught up): the key was wrong on a node at first, but correct later."""
 
 
 def read_back_operations(
@@ -71,5 +71,7 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
         healed = bool(first.revision & HEALED)
         counts.count_key(first.namespace, first.key, expectation, states, behind, healed=healed, digests=digests)
     counts.phantom += recorded.late
+    # Writes that the run has checked, but whose reads the log lacks, now count as unread too. Unlike
+    # `recorded.checked`, `counts.checked` includes the keys that were only seeded (`untouched`).
     unread = recorded.unread + max(0, recorded.checked - counts.checked + counts.untouched)
     return replace(counts.apply_to(recorded, log.outcome_counts()), unread=unread, broken=recorded.broken)

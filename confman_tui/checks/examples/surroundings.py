@@ -1,7 +1,9 @@
 """Puts faults, elections and logged lines between an example's operations, in an order that is possible.
 
 An `Example` is the history of one key that shows a violation, as a list of steps. It comes here with only the
-operations on that key. A "silence" is a period in which a node was killed or paused, and so could do nothing.
+operations on that key. The "decisive" step is the operation that the violation is about. The first step may be the
+key's "seeding": the write that gave it a value before the run. A "silence" is a period in which a node was killed or
+paused, and so could do nothing.
 
 Each time is that of an observation, which comes after its event: a response is read, a poll shows a leader, a log is
 read. Sorted as they are, a node may seem to acknowledge a write after its death, or before its election. So:
@@ -103,10 +105,13 @@ class Surroundings(msgspec.Struct, frozen=True):
         """Yield a step for each new leader: when a poll first showed it, or before the first write that needed it."""
         for election in self.elections:
             seen_after_s = [seconds for seconds in (election.claim_s, election.serving_s) if seconds is not None]
+            # In a `stalled` election, the old leader was only lost for a while, and went on in its term.
             if election.new_leader is None or election.stalled or not seen_after_s:
                 continue
             seen_at = election.origin + min(seen_after_s)
-            needed_at = [step.at - _INSTANT_S for step in operations if _has_needed(step, election, seen_at)]
+            needed_at = [
+                step.at - _INSTANT_S for step in operations if _may_have_needed_new_leader(step, election, seen_at)
+            ]
             at = min([seen_at, *needed_at])
             yield ExampleStep(at, StepKind.ELECTION, (election.new_leader,), term=election.term_after)
 
@@ -119,7 +124,7 @@ def _has_deposed(fault: Fault, election: Election) -> bool:
     return cause.kind is fault.kind and abs(cause.at - fault.at) < _SIMULTANEOUS_S
 
 
-def _has_needed(step: ExampleStep, election: Election, seen_at: float) -> bool:
+def _may_have_needed_new_leader(step: ExampleStep, election: Election, seen_at: float) -> bool:
     """Return whether the new leader may have committed the write before a poll showed that leader."""
     if step.outcome not in _RESPONSES or step.kind in (StepKind.READ, StepKind.SEED):
         return False
@@ -167,9 +172,9 @@ def telling_lines(
 ) -> list[NodeLogLine]:
     """Choose the few logged lines that are shown for the time from ``since`` to ``until``.
 
-    These are the first error and the first marked line, so that neither hides the other. Sound nodes log errors about
-    each fault too, so the first error and the first marked line of the ``suspects`` (nodes) are added. If no error
-    was logged in that time, the suspects' last earlier one is taken.
+    These are the first error and the first marked line (one that matches a pattern for noteworthy lines), so that
+    neither hides the other. Sound nodes log errors about each fault too, so the first error and the first marked line
+    of the ``suspects`` (nodes) are added. If no error was logged in that time, the suspects' last earlier one is taken.
     """
     not_too_late = [line for line in lines if line.at - line.uncertainty_s <= until]
     messages = [line for line in not_too_late if line.marked or not line.continues]

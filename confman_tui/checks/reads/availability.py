@@ -49,8 +49,9 @@ class NodeAvailability:
 
 
 class _FailureTracker(msgspec.Struct):
-    """Tracks the periods in which one client's consecutive requests to a node failed. A period lasts only as long as
-    there is evidence of it: it ends with its last failure if the client sends nothing for ``max_pause_s``."""
+    """Tracks the periods in which one client's consecutive requests to a node failed. A client is a reader, or the
+    node's poller. A period lasts only as long as there is evidence of it: it ends with its last failure if the client
+    sends nothing for ``max_pause_s``."""
 
     timeout_s: float
     """How long the node must be silent, without any error, for that to count."""
@@ -141,7 +142,8 @@ class ReadAvailability:
 
     def _unserved_periods(self, node: str, end: float, basis: Basis) -> list[Period]:
         clients = [self._polls[node]]
-        if basis is Basis.READS:  # otherwise the few reads that time a recovery would count as polls
+        # A result that is said to be based on polls must leave out the few reads that were sent to time a recovery.
+        if basis is Basis.READS:
             clients += [reader for (read_node, _), reader in self._readers.items() if read_node == node]
         periods = []
         for client in clients:
