@@ -72,7 +72,7 @@ _START_DEMO_ACTIVITY = Activity(
 
 
 class SessionCommand(msgspec.Struct, frozen=True):
-    """A command that the session runs by the rules of a headless one, and ends with."""
+    """A command from the command line that the TUI only shows. The session runs it as if headless, and then closes."""
 
     run_and_close: Callable[[Session], Coroutine[Any, Any, object]]
     sink: Sink
@@ -96,7 +96,7 @@ class SessionThread:
         self._activities: ActivityRunner | None = None
         self._quit_event_on_loop: asyncio.Event | None = None
         self._quit_requested = threading.Event()
-        """Keeps a `quit` that comes before the loop can take commands."""
+        """Remembers a `quit` that was called before the loop could take commands."""
         self._is_interrupted = False
         self._events_before_start: list[Event] = []
         """The session may start before the TUI can take events; they wait here."""
@@ -170,8 +170,11 @@ class SessionThread:
             self._start_thread()
 
     def start_before_locust(self) -> None:
-        """Begin to find and poll the cluster, and keep the events for `start`. No run may be requested before
-        `start_engine`. Workers are started with the session, so with them, this imports Locust. Main thread only."""
+        """Begin to find and poll the cluster before Locust is imported, and keep the events until `start` is called.
+
+        No run may be requested before `start_engine`. Workers start together with the session and need Locust, so if
+        there are any, Locust is imported here after all. Main thread only.
+        """
         if worker_plan(self._settings).size:
             prepare_locust()
         else:

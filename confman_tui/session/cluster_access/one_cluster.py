@@ -21,8 +21,8 @@ _FOLLOWING = frozenset((NodeState.FOLLOWER,))
 
 
 async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float = 0.0) -> None:
-    """Raise UsageError if the endpoints differ in cluster ID or, without one, in leader, or if ``writing`` to learners
-    only."""
+    """Raise UsageError if the endpoints have different cluster IDs or, where there is no ID, different leaders. If the
+    session is ``writing``, also raise it if all endpoints are learners."""
     membership = monitor.membership
     for node in monitor.view.nodes:
         if node.other_cluster:
@@ -37,7 +37,8 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float 
     names = monitor.view_machine.names
     if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, names, writing), within_s):
         return
-    # The followers of another cluster would have replaced a dead leader by now.
+    # A node that still names an unreachable leader is merely stale: the followers of another cluster would have
+    # replaced a dead leader by now.
     disagreeing = _nodes_disagreeing_on_leader(monitor.view, names, writing, _FOLLOWING | UNREACHABLE_STATES)
     if not disagreeing:
         return
@@ -57,16 +58,20 @@ def refuse_inconsistent_members(health: ClusterHealth) -> None:
 def _nodes_disagreeing_on_leader(
     view: ClusterView, names: NodeAliases, writing: bool, former_leader_states: frozenset[NodeState] = _FOLLOWING
 ) -> list[NodeView]:
-    """Return the nodes that name a leader, if they differ. A node is left out as stale if it names one of the endpoints
-    that is in one of the ``former_leader_states``."""
+    """Return all nodes that name a leader if they don't name the same one, and otherwise an empty list.
+
+    A node is left out as stale if the leader that it names is an endpoint in one of the ``former_leader_states``. For
+    example, a node that names a follower has only missed an election.
+    """
     former = {
         node.node for node in view.nodes if node.state in former_leader_states and not names.is_guessed(node.node)
     }
     former.discard(view.leader or "")
     nodes = [node for node in view.nodes if node.ready and node.names_leader not in (None, *former)]
     followers = [node.node for node in nodes if node.names_leader == view.leader]
-    if not writing and view.membership.spare_votes(followers) >= 0:
-        # A deposed leader that is cut off looks like this, and is what a watch is there to show.
+    leader_has_quorum = view.membership.spare_votes(followers) >= 0
+    if not writing and leader_has_quorum:
+        # A deposed leader that is cut off still names itself. Read-only monitoring must show that, and not refuse it.
         nodes = [node for node in nodes if node.state is not NodeState.STALE_LEADER or node.term == view.term]
     named_leaders = {node.names_leader for node in nodes}
     return nodes if len(named_leaders) > 1 else []

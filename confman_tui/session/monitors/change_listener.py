@@ -31,4 +31,4 @@ class ChangeListener:
         """Handle the writes that have finished since the last call; called several times a second."""
 
     def on_conclusion(self) -> None:
-        """Report what was held back for more evidence, because a result is drawn now."""
+        """Report whatever was still waiting for more evidence, because a result is about to be built."""

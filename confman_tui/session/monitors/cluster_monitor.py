@@ -1,5 +1,9 @@
 """Monitors one cluster: turns status polls and acknowledged writes into events. Used on one event loop.
 
+The *observer* is a child process. It polls each node's status, and sends the *probe*: small writes that detect write
+downtime. The *view* (`ClusterView`) is the state of all nodes that follows from the polls, and a `Fact` is one change
+of it, such as a lost leader.
+
 Two things come in:
 
 - Polls. The observer's process delivers each to `Monitor._on_poll`. That updates the view, and then tells the load's
@@ -136,6 +140,7 @@ class Monitor:
         self.machine: Callable[[], CpuUse | None] = lambda: None
         """Returns who has used this machine's CPU lately."""
         self.is_relay_stopped: Callable[[], bool] = lambda: False
+        """Returns whether the relay is suspended: our process that carries local nodes' traffic, for link faults."""
         self.observer = Observer(
             options,
             self.recorder,
@@ -192,7 +197,7 @@ class Monitor:
         self.observer.poll_faster(reason)
 
     def _scrape_early(self) -> None:
-        if not self.fast_polling:  # which scrapes each second anyway
+        if not self.fast_polling:  # fast polling scrapes the metrics each second anyway
             self.observer.scrape_all()
 
     def _emit_warning(self, text: str) -> None:
@@ -304,7 +309,8 @@ class Monitor:
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), timeout_s)
 
     async def wait_for_conclusive_health(self, stopped: Callable[[], bool] = bool) -> ClusterHealth:
-        """Return the health once its checks are conclusive, ``stopped()`` is true, or some seconds have passed."""
+        """Return the health once its checks are conclusive, ``stopped()`` is true, or some seconds have passed. If that
+        takes long, poll faster, unless the polls are being throttled or denied."""
         began = self._clock()
 
         def is_settled(view: ClusterView) -> bool:
@@ -426,6 +432,7 @@ class Monitor:
         return {} if pid is None else {pid: run_queue_wait_s(pid)}
 
     def _explain_stall(self, seconds: float) -> Bottleneck:
+        """Return what kept the observer from a CPU core, if waiting for one explains this long a gap in the polls."""
         if self._starvation.was_starved(seconds):
             return cause_of_starvation(self.machine())
         return Bottleneck.NOT_RECORDED
@@ -472,7 +479,8 @@ class Monitor:
             waited_from = self._clock()
             await sleep_or_until_set(wait_s, self._fast_polling_began)
             if self._clock() - waited_from >= MIN_UNOBSERVED_S:
-                # We stood still. Until the load has told what it did meanwhile, that would look like downtime.
+                # This program was suspended or stalled. Give the load time to report the writes that it made meanwhile,
+                # or the gap would look like downtime.
                 await asyncio.sleep(QUIET_RUN_DRAIN_INTERVAL_S)
             self._fast_polling_began.clear()
             self._report_unobserved(self.observation.record_relay(self._clock(), is_stopped=self.is_relay_stopped()))

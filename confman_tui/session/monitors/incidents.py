@@ -1,4 +1,16 @@
-"""Follows faults, measures elections and node recoveries, and reports them to the front end and the run."""
+"""Follows faults, measures elections and node recoveries, and reports them to the front end and the run.
+
+An election is identified by its ``origin``, the time at which it began. It is reported when it has ended, and again
+whenever more becomes known:
+
+- how many writes it left stalled, which hang long after other writes succeed again (`StalledWriteCounter`);
+- its *client stall*, the longest time that a user of the load waited because of it (`StallLog`);
+- a correction of its write downtime;
+- further evidence from polls, logs and metrics (`ElectionRecords`).
+
+While all nodes are away or have only just returned, it is *undecided* whether the whole cluster was restarted. An
+election in progress is neither reported nor ended until that is known.
+"""
 
 from __future__ import annotations
 
@@ -74,7 +86,7 @@ class IncidentTracker(ChangeListener):
         """``election_timeout_ms`` is the range that this program has given the nodes, if it has. ``owns_nodes``:
         whether it runs them, so that nobody else can restart them."""
         self.snapshots: SnapshotLog | None = None
-        """That of the current run."""
+        """Collects the Raft snapshots of the current run; None outside a run."""
         self._owns_nodes = owns_nodes
         self._monitor = monitor
         self.injector = injector
@@ -119,6 +131,7 @@ class IncidentTracker(ChangeListener):
         self.restarts.is_measuring = availability is not None
 
     def _accounts_for_absent_nodes(self) -> bool:
+        """Return whether it is this program's doing if all nodes are down, and so no restart by somebody else."""
         voters = self._monitor.membership.voters
         return self._owns_nodes or all(self.injector.log.unrecovered(voter.endpoint) for voter in voters)
 
@@ -200,7 +213,7 @@ class IncidentTracker(ChangeListener):
             self._report_elections(self._election_meter.tick(self._clock()))
 
     def update_election_events(self) -> None:
-        """Report all that is known of the recent elections and downtime, because a result is drawn now."""
+        """Report all that is known of the recent elections and downtime, because a result is about to be built."""
         self._update_records(is_concluding=True)
 
     def _update_records(self, *, is_concluding: bool) -> None:
@@ -246,11 +259,13 @@ class IncidentTracker(ChangeListener):
         self._report_elections_with_client_stalls(final=False)
 
     def _report_elections_with_client_stalls(self, *, final: bool) -> None:
+        """Report each election again whose client stall has ended. With ``final``, stop waiting for the others too."""
         for waiting in tuple(self._elections_awaiting_stall.values()):
             election = self.stalls.with_client_stall(waiting, final=final)
-            if election is not waiting or final:
+            was_stall_added = election is not waiting
+            if was_stall_added or final:
                 del self._elections_awaiting_stall[election.origin]
-            if election is not waiting:
+            if was_stall_added:
                 self.elections = [election if other is waiting else other for other in self.elections]
                 self._emit(ElectionMeasured(election, stall_ended=True))
 
@@ -273,6 +288,8 @@ class IncidentTracker(ChangeListener):
         return None if election is None else self.restarts.with_restart(election)
 
     def _report_elections(self, elections: Sequence[Election], *, stalled_writes_added: bool = False) -> None:
+        """Complete each election with what else is known of it, store it in place of any earlier version, and emit it.
+        ``stalled_writes_added`` means that they were reported before, and now have their count of stalled writes."""
         if not stalled_writes_added:
             elections = [self.restarts.with_restart(election) for election in elections]
         for reported in elections:
@@ -281,20 +298,19 @@ class IncidentTracker(ChangeListener):
                 measured = with_current_downtime(measured, self._monitor.recorder.stream)
             election = self._stalled_write_counter.with_stalled_writes(measured)
             election = as_shown_by_logs(self._records.of_finished(election, self.elections))
-            if (warning := graceful_kill(election)) and all(
-                known.origin != election.origin for known in self.elections
-            ):
+            warning = graceful_kill(election)  # the killed leader had a successor as quickly as after a graceful stop
+            if warning and all(known.origin != election.origin for known in self.elections):
                 self._emit(
                     NoticeGiven(Level.WARNING, statement_text(warning), self._clock(), statement=warning.saved())
                 )
-            known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)
-            if known_stall:
+            had_client_stall = any(known.origin == election.origin and known.client_stall_s for known in self.elections)
+            if had_client_stall:
                 election = self.stalls.with_client_stall(election, final=True)
             else:
                 self._elections_awaiting_stall[election.origin] = election
             self.elections = [other for other in self.elections if other.origin != election.origin]
             self.elections.append(election)
-            if len(self.elections) > MAX_RECORDS:  # older ones are only counted
+            if len(self.elections) > MAX_RECORDS:  # an election that old loses its list of events
                 self.elections[-MAX_RECORDS - 1] = with_event_limit(self.elections[-MAX_RECORDS - 1], 0)
             self._recovery_timer.on_election(election, finished=True)
             self._emit(ElectionMeasured(election, freed=stalled_writes_added))
@@ -306,6 +322,7 @@ class IncidentTracker(ChangeListener):
         return recovery and self._with_own_stall(recovery)
 
     def _with_own_stall(self, recovery: NodeRecovery) -> NodeRecovery:
+        """Add for how much of the recovery this program itself was suspended or stalled, and so observed nothing."""
         stalls = own_stalls_among(self._monitor.observation.unobserved.of_cluster(recovery.at))
         return replace(recovery, unobserved_s=covered_s(stalls, recovery.at, recovery.at + (recovery.total_s or 0.0)))
 

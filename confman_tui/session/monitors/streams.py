@@ -140,6 +140,7 @@ class StreamMonitor:
         """The endpoints that the process was last told to use."""
         self._error = ""
         self.gaps = ReportGaps(REPORT_EVERY_S + MIN_UNOBSERVED_S)
+        """The periods in which the process sent no reports, so that the streams were not observed."""
         self._last_sample = StreamSample(0.0, 0.0)
 
     async def start(self, stop: asyncio.Event) -> bool:
@@ -149,7 +150,8 @@ class StreamMonitor:
         started = False
         try:
             if self.leases:
-                # A program that was killed may have left leases. Revoke them before ours overwrite their registration.
+                # The IDs of a run's leases are stored in a key, so that they can be revoked even if the program is
+                # killed. Revoke any such leftovers now, before our own IDs overwrite that key.
                 requests = LeaderRequests(self._monitor.write_endpoint, stop)
                 await revoke_registered(self._client, requests, self._plan.namespaces[0])
             self._spawn_process()
@@ -181,7 +183,7 @@ class StreamMonitor:
         """Wait for the last events and renewals, then remove the leases and the watched key."""
         if self._child is None:
             return
-        self._record_operations([])  # those that still wait
+        self._record_operations([])  # flushes `_unrecorded_operations`
         if self._ended.is_set():
             self._emit_notice(Level.ERROR, f"the process of the {self.kinds_text} ended early: {self._exit_reason()}")
         self._child.pipe.send(Finish())
@@ -201,7 +203,7 @@ class StreamMonitor:
     def _spawn_process(self) -> None:
         plan = self._plan
         now = self._clock()
-        raise_open_file_limit(self.watchers, 2)
+        raise_open_file_limit(users=self.watchers, nodes=2)
         try:
             process = start(STREAM_PROCESS_MODULE)
         except OSError as error:

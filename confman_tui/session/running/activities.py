@@ -66,7 +66,8 @@ class _RequestedScenarios:
         return replace(self, names=without_duplicates)
 
     def as_activity(self) -> Activity:
-        # Only the first of a suite starts from the seeded data: the others find what it has written.
+        # A scenario that is "fresh" starts from the seeded data alone. In a suite, only the first does: the others run
+        # on what it has written.
         fresh = [name for name in self.names if name not in self.suite[1:]]
         title = self.names[0] if len(self.names) == 1 else "the series"
         return Activity(title, partial(run_scenarios_in_turn, names=self.names, fresh=fresh, suite=self.suite))

@@ -1,7 +1,10 @@
 """Finishes a run or drill after its load: verifies the writes, runs the checks and builds the result.
 
 The order of the steps matters. The nodes get time to recover from their faults before anything is read back, and the
-cluster's state is judged only after the read-back, so that what the polls see meanwhile counts too."""
+cluster's state is judged only after the read-back, so that what the polls see meanwhile counts too.
+
+A run has a *claim* on the keys that it works with. The `ClaimCheck` finds out whether that claim lasted, or whether
+somebody else removed the keys, in which case their loss is not held against the cluster."""
 
 from __future__ import annotations
 
@@ -152,6 +155,7 @@ async def _read_back(
 
 
 async def _member_problems_after_checks(session: Session, run: ScenarioRun, outcome: RunOutcome) -> list[Statement]:
+    """Wait until the members' health is known, and return their problems that this run's faults don't explain."""
     cluster = session.cluster
     if not session.stops.verification.is_set():
         await UnlistedMembers().check(cluster)
@@ -214,7 +218,7 @@ async def _wait_for_cluster(
 
 
 async def _wait_for_evidence_of_restart(session: Session) -> None:
-    """If all nodes have only just returned, wait until it is known whether they are new."""
+    """If all nodes were away and have only just returned, wait until it is known whether they were restarted."""
     cluster = session.cluster
     restarts = cluster.incidents.restarts
     with session.final_checks.bounded_step():
@@ -225,6 +229,7 @@ async def _wait_for_evidence_of_restart(session: Session) -> None:
 
 
 async def _conclude_observation(session: Session) -> None:
+    """Report any gap in the polls up to now, and wait for a poll whose term shows whether the gap hid an election."""
     monitor = session.cluster.monitor
     monitor.conclude_observation()
     terms = monitor.observation.missed_terms
@@ -271,8 +276,8 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
         return []
     is_tested = session.settings.launch_spec is not None or session.settings.no_quorum_guard
     as_trial = session.settings.as_trial
-    ended = monitor.crashes_since(run.nodes.began)
-    crashes = crashes_finding(ended, len(session.cluster.nodes), launched=is_tested, as_trial=as_trial)
+    crashes_in_run = monitor.crashes_since(run.nodes.began)
+    crashes = crashes_finding(crashes_in_run, len(session.cluster.nodes), launched=is_tested, as_trial=as_trial)
     full_disk = monitor.disk_finding(run.nodes.began, as_trial=as_trial)
     return list(filter(None, [full_disk, crashes, data_location_finding(session.cluster.file_system)]))
 

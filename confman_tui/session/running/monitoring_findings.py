@@ -66,7 +66,9 @@ def _findings_on_nodes(
     absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
     relapses, other_absences = run.faults.relapses_among(absences)
     of_faults = run.faults.finding(run.timeline.elections, relapses)
-    if run.has_made_no_progress:  # that finding says why the schedule, the nodes and the writes did not go on
+    if run.has_made_no_progress:
+        # The progress check has ended the run. Its finding already explains the unfinished faults, the absent nodes and
+        # the missing writes.
         return [alarms_finding(run.timeline.watched.health)]
     return [
         of_faults,
@@ -78,7 +80,8 @@ def _findings_on_nodes(
 
 
 def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement]) -> Finding | None:
-    """Return what was still wrong when the load ended: nodes that were away, or writes that had not resumed."""
+    """Return what was still wrong when the load ended: nodes that were away, or writes that had not resumed. The latter
+    is only a warning if this program caused it (``is_ours``), by a fault or by overloading the cluster."""
     down = run.faults.unexplained_down_nodes()
     unresponsive = run.faults.unresponsive_nodes
     returning_errors = run.faults.nodes_returning_errors
@@ -129,5 +132,6 @@ def _long_outage_finding(run: ScenarioRun, ended: float, usual_election_s: float
 
 
 def _is_overload(run: ScenarioRun, outage: Outage) -> bool:
-    # A capacity search overloads the cluster on purpose.
+    """Return whether the run is a trial of a capacity search, which overloads the cluster on purpose, and the outage is
+    not known to be due to a missing leader."""
     return run.is_trial and (outage.reason is None or outage.reason.had_leader)

@@ -3,6 +3,9 @@
 _prepare_run   wait for a leader, put the data in order, and announce the run
 _send_load     give its `RunPlan` to the engine, whose samples go to the `ScenarioRun`
 _finish_run    read the writes back, check the history, and build the result, which is then saved
+
+A run may be one *step* of a series (see ``series.py``). A step with an ``objective`` is a trial of a capacity search.
+If ``session.is_sample``, the run is one of many that ``confman-tui ab`` or ``hunt`` makes, each on a new cluster.
 """
 
 from __future__ import annotations
@@ -99,7 +102,7 @@ async def _prepare_run(
     leader = await cluster.wait_for_leader()
     if session.stopping():
         return None
-    if session.is_restart_unchecked:
+    if session.is_restart_unchecked:  # the cluster was restarted, and may have lost the seeded keys
         await seed_if_needed(session)
     await _prepare_data(session, scenario, step, fresh=fresh)
     if leader is None or session.stopping():
@@ -276,7 +279,8 @@ def _what_ends(run: ScenarioRun) -> Literal["", "schedule", "shape", "rounds"]:
 
 @contextmanager
 def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
-    """Within this context, incidents of the cluster are assigned to this run, and its writes are recorded."""
+    """Within this context, incidents of the cluster are assigned to this run, and its writes are recorded. If its
+    workload overwrites keys, which can hide a lost write, *canaries* are written beside it: keys that never change."""
     cluster = session.cluster
     cluster.monitor.recorder.set_request_timeout(run.plan.request_timeout_s)
     cluster.monitor.start_recording(probe_interval_s(run.plan))

@@ -6,6 +6,7 @@
 - The *sweep* is a series over key counts: it seeds more keys before each step, and measures reads and writes.
 
 A run that starts *fresh* first has the keys of earlier runs removed, so that it finds only the seeded data.
+The *tier* is the chosen size of that data, and also stands for the keys in its namespaces.
 """
 
 from __future__ import annotations
@@ -147,7 +148,9 @@ def _plans_of_all_runs(session: Session, names: Sequence[str]) -> list[RunPlan]:
 
 async def _run_suite(session: Session, scenarios: Sequence[Scenario], fresh: Collection[str]) -> list[ScenarioResult]:
     baseline = None
-    if session.interactive:  # headless, `comparison` in JSON is with each scenario's previous result
+    # The TUI compares a suite with the previous suite. A headless run compares each scenario with its own previous
+    # result, which is what ``comparison`` means in the JSON.
+    if session.interactive:
         names = [scenario.name for scenario in scenarios]
         baseline = await asyncio.to_thread(PreviousSuite, session.settings.output_dir, names)
     with session.saver.saving_as_suite():
@@ -392,5 +395,5 @@ async def _restore_key_count(session: Session, scenario: Scenario) -> None:
     session.report_phase(Phase.CLEANING, "what was written meanwhile")
     if scenario.write_share > 0:
         await session.cluster.dataset.reset()
-    else:  # only the probe has written, as it does while there is no other load
+    else:  # only the probe has written: the small writes that detect downtime while there is no other load
         await session.cluster.dataset.remove_spent_probe_keys()

@@ -85,7 +85,7 @@ class ScenarioRun:
     outages: tuple[Outage, ...] = ()
     """The write downtime, set by `record_downtime` when every write has ended."""
     progress: ProgressTracker | None = None
-    """Only with ``--as-trial``."""
+    """Checks that the cluster, each node and each operation keep making progress; only with ``--as-trial``."""
     monitoring_overhead: MonitoringLoad | None = None
     """The polls and probe writes that were sent during the run, set at the end of `recording`."""
     quota_stop_reason = ""
@@ -122,6 +122,7 @@ class ScenarioRun:
         self.thresholds = tuple(thresholds)
         self.search = search
         self.is_trial = search is not None
+        """Whether the run is a step of a capacity search. ``--as-trial`` is unrelated to this."""
         self.is_series_step = bool(stem)
         self.name = plan.scenario if self.is_series_step else name_of_run(plan)
         self.stem = stem or self.name
@@ -160,7 +161,7 @@ class ScenarioRun:
         write_errors = WriteErrors(report_finding)
         self.report_write_error = write_errors.report
         self.writer = ResultWriter(settings, cluster.summary, self.report_write_error)
-        """Has no reference to the run, since the check for late writes keeps it."""
+        """The check for late writes keeps the writer after the run, so the writer must not keep the run in memory."""
         self.save = ResultSaver(self.writer, write_errors, stem, self._notify).save
         self._next_row = NextTimelineRow(cluster.monitor, clock())
         self._files: RunFiles | None = None

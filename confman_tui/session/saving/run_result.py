@@ -69,7 +69,7 @@ def build_result(
 
 
 def _warmup_start(run: ScenarioRun, outcome: RunOutcome) -> float:
-    """Return the time of the first request. Incidents count from then on, while the load's numbers count later."""
+    """Return the time of the first request. Incidents count from then on, the load's metrics only after the warm-up."""
     return outcome.first_request_at(run.plan.warmup_s)
 
 
@@ -137,6 +137,7 @@ def _with_incidents(run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
 def _recoveries(run: ScenarioRun) -> tuple[NodeRecovery, ...]:
     """Return the nodes' recoveries, with the steps so far of those that are still being measured."""
     by_node_and_time = {(recovery.node, recovery.at): recovery for recovery in run.timeline.recoveries}
+    # A recovery begins with an action that undoes a fault, such as a restart. Those kinds are not in ALL_FAULTS.
     undos = [fault for fault in run.timeline.faults if fault.kind not in ALL_FAULTS]
     for undo in undos:
         if recovery := run.cluster.incidents.recovery_after(undo):

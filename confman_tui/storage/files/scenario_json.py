@@ -393,7 +393,8 @@ def result_from(document: Mapping[str, Any]) -> ScenarioResult:
 
 
 def _with_unknown_failures(result: ScenarioResult, saved: Iterable[Mapping[str, Any]]) -> ScenarioResult:
-    """Keep the saved failures that neither were recorded nor follow from the counts, such as a later version's."""
+    """Add the saved failures of checks that this version does not derive again from the result, such as the checks of a
+    later version, so that a failed run stays failed."""
     failures = [from_json(finding, Finding) for finding in saved if finding["status"] in _FAILING_STATUSES]
     if not failures:
         return result
@@ -465,7 +466,8 @@ def _causes_of_old_error_texts(texts: Iterable[str]) -> dict[str, Cause]:
 
 
 def _with_caveat_of_old_note(result: ScenarioResult) -> ScenarioResult:
-    """Take the note as the caveat if it says more than the findings; releases up to 0.6.0 saved no caveat."""
+    """Use the note as the caveat, which releases up to 0.6.0 did not save, if the note says more than the one that
+    `run_note` derives from the result."""
     note = re.sub(r" as the run's own [\d,]+ keys piled up; [^;]*", "", result.note)
     says_more = not result.aborted and note != run_note(result.outcome, "", result.trend)
     return replace(result, caveat=result.note) if says_more else result
@@ -508,8 +510,11 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _recorded_findings_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the fields that ``recorded_findings`` replaces. The document's ``findings`` and ``troubles`` are derived
-    from the recorded ones, but releases up to 0.9.0 saved only those two."""
+    """Return the fields that are read from ``recorded_findings``, if the document has those.
+
+    The document's ``findings`` and ``troubles`` are derived from the recorded findings, but releases up to 0.9.0 saved
+    only those two. A *trouble* is a finding that belongs to no check, such as an interruption.
+    """
     recorded = document.get("recorded_findings")
     if recorded is None:
         return {}
