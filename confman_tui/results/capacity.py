@@ -5,6 +5,9 @@ highest passing rate below the lowest failing one.
 
 Example: 400 and 600 pass, 800 fails, and 700 fails twice but passes once. The lowest failing rate is 700, so the
 cluster sustains 600. That is *confirmed* once a second trial has passed at 600.
+
+A trial can also fail because other programs took this machine's CPU. If such a failure sets the limit, or contradicts a
+much higher rate that passed, the trial is *noisy* and the whole result is *unreliable*.
 """
 
 from __future__ import annotations
@@ -49,7 +52,7 @@ class Trial:
     outcome: TrialOutcome
     reason: str = ""
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
-    """The case, if the outcome is ``GENERATOR``."""
+    """What was saturated, if the outcome is ``GENERATOR``. ``NOT_RECORDED`` is the empty string, and so false."""
     on_busy_machine: bool = False
     """Whether other programs took CPU that the load generator or local nodes needed."""
 
@@ -102,7 +105,8 @@ class Capacity:
     @property
     def lowest_failed_trial(self) -> Trial | None:
         """A failed trial at the lowest rate that failed more often than it passed, or that ever caused an election."""
-        # The cluster is blamed only if the generator was not at fault in any trial at that rate.
+        # Among the trials at one rate, this order decides. GENERATOR precedes OVERLOADED, so that the cluster is called
+        # overloaded only if the generator was not at its limit in any of them.
         failures = (TrialOutcome.ELECTION, TrialOutcome.GENERATOR, TrialOutcome.OVERLOADED)
         failed = []
         for trial in self.trials:
@@ -157,13 +161,14 @@ class Capacity:
 
     @property
     def is_bisecting_noise(self) -> bool:
-        """Whether further trials would measure the other programs. Until a rate is sustained, the search goes on."""
+        """Whether the search should end, because further trials would only measure how busy this machine is. That is
+        never so before some rate has been sustained."""
         failures = sum(trial.failed_on_busy_machine for trial in self.trials)
         return self.is_unreliable and self.rps is not None and failures >= MAX_FAILURES_ON_BUSY_MACHINE
 
     @property
     def bottleneck(self) -> Bottleneck:
-        """What the result may show instead of the cluster's limit; empty if nothing."""
+        """What on this machine may have set the limit in place of the cluster; empty if nothing did."""
         if self.is_unreliable:
             return Bottleneck.OTHER_PROGRAMS
         failing = self.lowest_failed_trial
@@ -221,7 +226,8 @@ class Capacity:
 
     @property
     def text_after_verdict(self) -> str:
-        """`result_text` without a `bottleneck` that is a reason of the verdict."""
+        """The `result_text` for a line that begins with the verdict. If a rate was sustained, the verdict already names
+        any `bottleneck`, so this text does not repeat it."""
         return self._result_with("" if self.bottleneck and self.rps is not None else self.limit_text)
 
     def _result_with(self, limit_text: str) -> str:

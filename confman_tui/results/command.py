@@ -1,7 +1,10 @@
 """`CommandResult`: the root of the tree of results. Its verdict is the only source of the exit code.
 
-The root's *parts* are what the command ran: scenarios, series, drills, experiments or watches. A scenario, series or
-drill holds *runs*, one for each repeat or step. The verdict is the worst of the parts' reasons and the command's own.
+The root's *parts* are what the command ran: scenarios, series, drills, experiments (``ab``) or watches (read-only
+monitoring). A scenario, series or drill holds *runs*, one for each repeat or step.
+
+A *finding* is the outcome of a check or another event of note. One that counts against the verdict is a *reason*: a
+failure or a warning, with a short label (``word``). The verdict follows the worst reason of the parts and the command.
 """
 
 from __future__ import annotations
@@ -91,8 +94,11 @@ class CommandResult:
 
     @property
     def id_to_show(self) -> str:
-        """The ID of the saved run that has the verdict's main reason: the first with that failure, or the latest with
-        that warning. Otherwise that of the last run, with which the command's own findings are saved. May be empty."""
+        """The ID of the saved run that explains the verdict; empty if no run was saved.
+
+        For a failure, that is the first run with the verdict's main reason, and for a warning the latest. If no run has
+        that reason, it is the last run, with which the command's own findings are saved.
+        """
         verdict = self.verdict
         reasons = verdict.failures or reversed(verdict.reasons)
         ids = [reason.run_id for reason in reasons if reason.word == verdict.main_reason]

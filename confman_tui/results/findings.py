@@ -4,7 +4,10 @@ Most findings are *recorded*: a check made them when the run ended, and they wer
 reads and downtime are *derived* from the saved counts instead, so that old runs have them too and repeats add up. A
 derived finding takes only its evidence and examples from the recorded one.
 
-Also builds the finding on a locustfile.
+A drill keeps its counts in the result of its load. One that an early release saved has them, and its findings, in its
+own fields (``is_saved_verdict``). ``drill.measured`` is whichever of the two has the counts.
+
+The module also builds the finding on a user's locustfile.
 """
 
 from __future__ import annotations
@@ -81,7 +84,7 @@ def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
 
 
 def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillResult]:
-    """Return what holds the result's counts: its runs, or a drill as it was saved."""
+    """Return the objects that hold the result's counts: its runs or, for a drill, its load or the drill itself."""
     return [result.measured] if isinstance(result, DrillResult) else [*runs_in(result)]
 
 
@@ -122,6 +125,7 @@ def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Ve
     outages: list[Outage] = []
     for run in runs:
         outages += run.outages
+    # a run has a ``watch`` if the cluster was monitored
     was_measured = any(run.watch and run.has_measured_downtime for run in runs)
     has_unobserved_time = any(run.unobserved_writes_s for run in runs)
     if outages or (was_measured and not has_unobserved_time):
@@ -147,7 +151,7 @@ def _drill_downtime_findings(drills: Sequence[DrillResult]) -> Iterator[Finding]
             yield downtime_finding([seconds for seconds in downtimes_s if seconds])
         load = drill.measured
         if isinstance(load, ScenarioResult):
-            # the rounds show only the length of downtime that no election explains
+            # If writes failed although there was a leader, the rounds show only for how long. This finding says why.
             with_leader = [outage for outage in load.outages if _had_leader(outage)]
             if with_leader:
                 yield replace(_outages_finding(with_leader, load.verification), check=_DOWNTIME_WITH_A_LEADER)
@@ -188,8 +192,11 @@ class LocustfileRan(Statement, frozen=True):
 def locustfile_finding(
     outcome: RunOutcome, failures: Sequence[FailedRequests] = (), *, excused: bool = False
 ) -> Finding:
-    """Return the finding on the locustfile, which follows Locust's exit code. ``failures`` are the failed requests that
-    nothing excuses; ``excused`` says that there were others only, or that a threshold decides about them."""
+    """Return the finding on the locustfile, which follows Locust's exit code.
+
+    ``failures`` are the requests that failed outside any fault or election. ``excused`` means that Locust's exit code
+    is no problem by itself: all failed requests fell into faults or elections, or a threshold decides about them.
+    """
     cause, problem, detail = _locustfile_problem(outcome, failures, excused=excused)
     is_only_warning = outcome.errors_accepted or not problem
     if outcome.reset_ignored and problem:

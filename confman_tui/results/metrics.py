@@ -55,7 +55,7 @@ class RunMetric:
     """Returns the value in a result's latest run, or None if unknown. Metrics of elections and series have none."""
     _: KW_ONLY
     why_lower_bound: Callable[[ScenarioResult], str] = lambda result: ""
-    """Returns why the true value may be higher than the one that is ``read``; nothing if that is exact."""
+    """Returns why the true value may be higher than what ``read`` returns; empty if the value is exact."""
     more_is_better: bool = False
     min_change: float | None = None
     """The smallest change that counts in a comparison: a fraction of the old value or, for a share, a difference.
@@ -80,7 +80,7 @@ class RunMetric:
     description: str = ""
     """The text in ``--help-thresholds``."""
     is_further: bool = False
-    """Whether summaries, reports and JSON show the metric after those that have a column or tile of their own."""
+    """Whether the metric has no column or tile of its own, so that summaries, reports and JSON list it afterwards."""
 
     def format(self, value: float) -> str:
         """Return the value with its unit, such as ``3.21 ms``."""
@@ -90,6 +90,7 @@ class RunMetric:
 def _latency_of(kind: str, percentile: Percentile, result: ScenarioResult) -> float | None:
     """Return a percentile of a mixed run's ``reads`` or ``writes``; None if too few requests make it their maximum."""
     outcome = result.outcome
+    # unless the run has both reads and writes, one of these is empty
     buckets = {
         "reads": Latencies.decode(outcome.read_histogram).buckets if outcome.reads_ok and outcome.writes_ok else {},
         "writes": Latencies.decode(outcome.write_histogram).buckets,
@@ -133,6 +134,7 @@ def _latency_metrics(kind: str = "") -> tuple[RunMetric, ...]:
 
 
 def _election_phase(name: str, field: str, threshold: str = "", description: str = "") -> RunMetric:
+    """Define the metric ``name``, which is read from this ``field`` of `Election`."""
     return RunMetric(
         name,
         PHASE_NAMES[field],

@@ -24,8 +24,11 @@ NodeTimings = Mapping[str, float]
 
 
 def node_timings_of(result: ScenarioResult) -> NodeTimings:
-    """Return the slowest node's apply time for each acknowledged write, and the means of fsync and AppendEntries.
-    Apply is not the nodes' own mean, because DotNext can count an entry twice."""
+    """Return the slowest node's apply time per acknowledged write, and the mean times of fsync and AppendEntries.
+
+    We divide the total apply time by our own count of writes. The nodes' mean would be wrong, because DotNext
+    (Confman's Raft library) can count an entry twice.
+    """
     if result.parts:
         return median_timings([node_timings_of(part) for part in result.parts])
     if not result.outcome.writes_ok:
@@ -97,11 +100,13 @@ def _load_s(result: ScenarioResult) -> float:
 
 
 def _acknowledged_writes(result: ScenarioResult) -> float:
-    """Count the writes that the nodes' metrics cover: also those of the warm-up, the probe and the read check."""
+    """Count the writes that the nodes' metrics cover. Besides those of the measured load, these are the writes of the
+    warm-up, of the monitoring's probe, and of ``--check-reads``."""
     outcome = result.outcome
     writes: float = outcome.writes_ok
     if outcome.opening is not None and outcome.opening.left_out:
-        # its successes are not counted by kind, so assume the same share of writes as in the rest of the run
+        # The opening seconds were a warm-up. Their successes are not counted by kind, so we assume the same share of
+        # writes as in the rest of the run.
         writes += outcome.opening.ok * outcome.writes_ok / (outcome.reads_ok + outcome.writes_ok)
     if result.verification is not None:
         writes += result.verification.by_probe

@@ -65,7 +65,8 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
 
 
 def think_time_text(series: RunSeries) -> str:
-    """Say in which steps think time set the throughput. A sweep is about latency."""
+    """Say in which steps think time set the throughput. A series over key counts gets no such note, since it is about
+    latency anyway."""
     capped = [point for point in series.points if pacer_of(point.results[0]) == THINK_TIME]
     if not capped or series.kind is SeriesKind.ENTRIES:
         return ""
@@ -83,6 +84,7 @@ def _failed_steps_summary(series: RunSeries) -> list[HeadlineMetric]:
 
 
 def _standstills_summary(series: RunSeries) -> list[HeadlineMetric]:
+    """Name the steps in which the load generator was paused or this machine slept."""
     left_out = [point for point in series.points if any(result.load_standstills for result in point.results)]
     if not left_out:
         return []
@@ -94,7 +96,7 @@ def _has_failed_requests(point: SeriesPoint) -> bool:
     """Return whether any repeat had failures, or ran to its end without any response."""
     for result in point.results:
         if result.load_standstills:
-            continue
+            continue  # requests time out while the load generator is paused, and the step is reported as left out
         for run in repetitions_of(result):
             got_no_response = not run.requests and not run.stopped_early
             if run.failures or got_no_response:

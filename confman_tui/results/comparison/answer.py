@@ -2,7 +2,12 @@
 
 A comparison has a *row*, a `RunComparison`, for each scenario. With enough runs, a significance test gives each metric
 its verdict, and changes are worded in per cent. With few runs, a change gets a verdict only if it is outside the *noise
-band*, and is worded as a factor. A change without a verdict may still *look much worse*; the answer then names it too.
+band*, the range by which unchanged runs can differ, and is worded as a factor. A large slowdown can lack a verdict, for
+example because the machine was busy. It then *looks much worse*, and the answer names it too.
+
+``change.row``, in contrast, is the `MetricComparison` of one metric, in which ``better_side`` is set only with a
+verdict of better or worse. A change's ``speedup`` is above 1 if the new side is better. Its ``factor`` is the size of
+the change in either direction, and so at least 1.
 
 Examples: ``worse: throughput -12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change: writes 1.1× slower``.
 """
@@ -50,7 +55,7 @@ def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str]
 
 
 def row_answer(comparison: RunComparison) -> str:
-    """Return the answer for one scenario alone, and why it was left out."""
+    """Return the answer for one scenario alone and, if its change can get no verdict, the reason."""
     answer = _answer([comparison])
     change = row_change(comparison)
     return f"{answer}; left out: {change.left_out}" if change and change.left_out else answer
@@ -108,7 +113,8 @@ def _no_clear_change_text(comparisons: Sequence[RunComparison]) -> str:
 
 
 def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
-    """Name the row without a verdict that looks worst, unless a change of about its size is worse anyway."""
+    """Name the scenario that looks worst without having a verdict. It is not named if the answer's first change with
+    the verdict *worse* has at least half its factor."""
     looking_worse = much_worse_changes(comparisons)
     if not looking_worse:
         return ""
@@ -151,7 +157,8 @@ def _changes_outside_band(comparisons: Sequence[RunComparison]) -> list[RowChang
 
 
 def _large_changes_text(changes: Sequence[RowChange], *, of_several_rows: bool) -> str:
-    """Name the first change, and one in the opposite direction or else of the other kind of request."""
+    """Name the first change and at most one more: a change in the opposite direction or, failing that, a change in the
+    speed of the other kind of request (reads or writes)."""
     if not changes:
         return ""
     first, *others = changes
@@ -207,7 +214,8 @@ def change_text(change: RowChange) -> str:
 
 
 def exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
-    """Format a factor, with one more digit where it would be rounded to 1, or up to the edge of its band."""
+    """Format a factor. It gets a second decimal if it would otherwise be rounded to 1, or to the edge of the noise band
+    that it has not reached."""
     would_look_like_edge = ratio is not None and not ratio.is_large and factor_text(factor) == factor_text(ratio.needed)
     if factor < 1.05 or would_look_like_edge:
         rounded_down = floor(factor * 100) / 100
@@ -228,7 +236,8 @@ class _TimingChange(NamedTuple):
 
 
 def changed_timings_text(comparisons: Sequence[RunComparison]) -> str:
-    """Name each of the nodes' timings that doubled with *worse*, or halved with *better*, where it did so most."""
+    """Name the nodes' own timings, such as fsync, that doubled along with a verdict of worse, or halved along with one
+    of better. Each timing is given for the scenario in which it changed most."""
     scenario_by_timing = {}
     for change in sorted(_timing_changes(comparisons), key=lambda change: change.factor):
         scenario_by_timing[change.name] = change.comparison  # a larger change replaces a smaller one

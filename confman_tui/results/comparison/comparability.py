@@ -79,7 +79,7 @@ def _parameter_text(field: str, saved: Saved, run: Manifest) -> str | None:
 
 
 def _parameter_getters(*, minor: bool) -> dict[str, _PropertyGetter]:
-    """Return the properties of the flags that are saved with a run: the minor ones, or the others."""
+    """Return a getter for each flag that is saved with a run and whose difference is ``minor``, or is not."""
     return {
         saved.label: partial(_parameter_text, field, saved)
         for field, saved in SAVED_PARAMETERS.items()
@@ -93,6 +93,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
         **_parameter_getters(minor=False),
+        # "unavailable" is an earlier name of the threshold "downtime"
         "objective": lambda run: run.objective.replace("unavailable.", "downtime.") or "none",
         "--protocol": lambda run: run.protocol,
         "--faults": lambda run: run.faults or "none",
@@ -252,7 +253,8 @@ def _join_values(values: Sequence[str]) -> str:
 
 
 def _mean_duration(runs: Sequence[Manifest]) -> float | None:
-    """Return the mean length of the runs whose length is a setting. That of a run with a count is a result."""
+    """Return the mean length of the runs that were given a duration. The length of a run with ``--count``, a capacity
+    search or a drill is a result and no setting, so those are left out."""
     durations_s = []
     for run in runs:
         is_timed = run.count is None and not run.objective and run.kind is not RunKind.DRILL

@@ -55,10 +55,15 @@ from confman_tui.settings.setting import PROGRAM
 def compare_runs(
     old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bool = False, saved: Collection[Manifest] = ()
 ) -> RunComparison:
-    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Damaged or
-    stopped runs are left out with a note, if their set has usable runs. Raises UsageError for
-    an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set. Runs of suites that
-    began with the same data may differ in their key counts. ``saved`` are the runs that may have warmed the nodes."""
+    """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric.
+
+    Damaged or stopped runs are left out with a note, if their set has usable runs. ``saved`` are the other saved runs,
+    whose load may have warmed the nodes up.
+
+    Raises UsageError for an unusable set, and NotComparableError if the sets' load or key count differs, unless
+    ``anyway`` is set. The key counts may differ if the runs are of suites (scenarios that were started together) that
+    began with the same data.
+    """
     _validate_sides(old, new)
     comparison = _compare_pooled(pool_runs(old), pool_runs(new), saved, anyway=anyway)
     return replace(comparison, failures=(*_failed_runs_note("old", old), *_failed_runs_note("new", new)))
@@ -78,9 +83,11 @@ def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sc
 
 
 def _pool_repeats(manifest: Manifest, result: ScenarioResult) -> PooledSamples:
+    """Pool all repeats of one result."""
     pooled = PooledSamples()
+    # with its group, the manifest would stand for the last repeat alone
     pool_result(pooled, msgspec.structs.replace(manifest, group=""), result)
-    pooled.manifests = [manifest]  # its group leads to the other repeats
+    pooled.manifests = [manifest]  # `new_nodes` needs the group to find the other repeats among the saved runs
     return pooled
 
 
@@ -151,13 +158,17 @@ def _use_one_rule_for_throughput(before: PooledSamples, after: PooledSamples) ->
 def _without_explained_verdicts(
     rows: Sequence[MetricComparison], before: PooledSamples, after: PooledSamples
 ) -> tuple[MetricComparison, ...]:
+    """Withhold the verdicts that failed requests, a lower bound or an earlier release's measuring can explain."""
     rows = without_unproven_verdicts(rows, before.lower_bounds, after.lower_bounds)
     return tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in rows)
 
 
 def _obstacles(before: PooledSamples, after: PooledSamples, *, anyway: bool = False) -> dict[str, list[str]]:
-    """Return the reasons why the sides are not comparable, grouped by their remedy. ``anyway`` asks for verdicts, to
-    which key counts are an obstacle even in suites."""
+    """Return the reasons why the sides are not comparable, grouped by their remedy.
+
+    Suites that began with the same data may differ in their key counts. Their comparison then withholds the verdicts
+    that the keys can explain. With ``anyway`` it does not withhold them, so the key counts are listed as a reason.
+    """
     old = summarize_side(before, len(before.samples))
     new = summarize_side(after, len(after.samples))
     may_differ_in_keys = began_with_same_keys([*before.manifests, *after.manifests]) and not anyway
@@ -188,8 +199,9 @@ def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:
 def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
     if not old or not new:
         raise UsageError("a comparison needs a run on each side")
-    earlier = {(run.id, run.manifest.copy_identity) for run in old}  # directories of different runs may have one name
-    on_both_sides = [run.id for run in new if (run.id, run.manifest.copy_identity) in earlier]
+    # An ID alone does not identify a run: it is a folder's name, which different runs may share.
+    old_identities = {(run.id, run.manifest.copy_identity) for run in old}
+    on_both_sides = [run.id for run in new if (run.id, run.manifest.copy_identity) in old_identities]
     if on_both_sides:
         raise UsageError(f"{min(on_both_sides)} is on both sides; a run can't be compared with itself")
     for run in (*old, *new):
@@ -197,7 +209,8 @@ def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
             raise UsageError(f"{run.id} is an experiment, which compares its own sides: `{PROGRAM} runs show` shows it")
         if run.manifest.kind is RunKind.HUNT:
             raise UsageError(f"{run.id} is a hunt, which measures no speed: `{PROGRAM} runs show` shows it")
-        if run.manifest.kind.has_steps and not run.manifest.objective:
+        is_capacity_search = bool(run.manifest.objective)
+        if run.manifest.kind.has_steps and not is_capacity_search:
             raise UsageError(f"{run.id} is a {run.manifest.kind}: its steps can be compared, each with another run")
     drills = [run for run in (*old, *new) if run.manifest.kind is RunKind.DRILL]
     others = [run for run in (*old, *new) if run.manifest.kind is not RunKind.DRILL]
@@ -220,6 +233,7 @@ def _drill_fault_differences(before: PooledSamples, after: PooledSamples) -> lis
 
 
 def _key_fault_differences(before: PooledSamples, after: PooledSamples) -> list[str]:
+    """Refuse runs that differ in the faults that the user injected with the dashboard's keys."""
     if len(before.faults_by_key | after.faults_by_key) <= 1:
         return []
     old = " and ".join(sorted(before.faults_by_key))
@@ -228,7 +242,7 @@ def _key_fault_differences(before: PooledSamples, after: PooledSamples) -> list[
 
 
 def _changed_load_reasons(before: PooledSamples, after: PooledSamples) -> list[str]:
-    """Refuse a load that was changed by key even if both sides have one: no two such runs are alike."""
+    """Refuse runs whose users or rate were changed while they ran, even on both sides: no two such runs are alike."""
     return [f"{change} during a run" for change in sorted(before.load_changes | after.load_changes)]
 
 

@@ -1,6 +1,10 @@
 """Compares runs of releases that measured differently. A saved run keeps its values, so the later run's throughput is
 computed as the earlier release would have done it.
 
+Today, throughput is counted over the *measured window*, which lasts from the end of the warm-up until the load stops.
+It excludes the wait for the last responses, and the *backlog*: the successes that were still queued at the window's
+end. The *probe* is the monitoring's own small writes, which are not part of the load.
+
 - 0.9.0 and earlier had no measured window. They divided by the whole duration, and counted the warm-up's requests that
   ended in it. Their latencies include the warm-up's last requests and, in an open loop, the start of the users, which
   can't be taken out.
@@ -35,6 +39,7 @@ def by_oldest_rule(samples: Sequence[Sample], all_samples: Sequence[Sample], run
     """Return one side's samples, with the throughput by the rule of the oldest release on either side."""
     if rules_differ(all_samples):
         return [by_earlier_rule(sample, run) for sample in samples]
+    # only a run with a measured window has an outcome here, which rules out 0.9.0 and earlier
     runs_of_0_10 = [sample.outcome for sample in all_samples if sample.outcome and sample.may_count_queue]
     if runs_of_0_10:
         return [_by_rule_of_0_10(sample, runs_of_0_10) for sample in samples]
@@ -42,8 +47,8 @@ def by_oldest_rule(samples: Sequence[Sample], all_samples: Sequence[Sample], run
 
 
 def by_earlier_rule(sample: Sample, run: Manifest) -> Sample:
-    """Return the sample with the throughput of 0.9.0, but at most an open loop's rate: any more was the warm-up's
-    backlog."""
+    """Return the sample with the throughput that 0.9.0 would have computed. In an open loop it is capped at the offered
+    rate, since anything above that was left over from the warm-up."""
     rps = sample.rps_by_earlier_rule or sample.values.get(THROUGHPUT.name) or 0.0
     return _with_throughput(sample, min(rps, run.rate or inf))
 
@@ -104,6 +109,7 @@ def _may_be_effect_of_rule(row: MetricComparison, old: Sequence[Manifest], new: 
     # Without a window, latencies include the warm-up's last requests and the start of an open loop's users.
     slower_side = old if row.better_side == "new" else new
     without_window = [run for run in slower_side if not run.has_measured_window]
+    # Either one can explain a slower tail, but only both together count as an explanation of a slower median.
     if row.metric.name.endswith("p50_us"):
         return any(run.rate and run.warmup_s for run in without_window)
     return any(run.rate or run.warmup_s for run in without_window)

@@ -80,14 +80,15 @@ class Sample:
     lower_bounds: tuple[str, ...] = ()
     """The names of the metrics whose true value may be higher."""
     rps_by_earlier_rule: float | None = None
-    """The throughput as 0.9.0 computed it; None unless the run has a measured window."""
+    """The throughput as 0.9.0 would have computed it; None for a run of 0.9.0 or earlier, which needs no such value."""
     conditions: RunConditions | None = None
     """Set for the runs of a scenario that ``compare`` reads."""
     load_stood_still: bool = False
+    """Whether the load generator was paused, or this machine slept, during the run."""
     outcome: RunOutcome | None = None
-    """Set if the run has a measured window."""
+    """Set for runs of 0.10.0 or later, from which `earlier_rule` can recompute the throughput."""
     may_count_queue: bool = False
-    """Whether the run is of 0.10.0 or earlier, whose throughput `earlier_rule` explains."""
+    """Whether the run is of 0.10.0 or earlier, which could count the requests still queued at its end as throughput."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
@@ -108,7 +109,7 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
         lower_bounds=table.lower_bounds_in(result),
         load_stood_still=bool(result.load_standstills),
     )
-    if outcome.window_s is not None and result.duration_s:
+    if outcome.window_s is not None and result.duration_s:  # runs of 0.9.0 or earlier have no window
         successes_with_warmup = outcome.requests - outcome.failures + outcome.ok_from_warmup
         sample = replace(sample, rps_by_earlier_rule=successes_with_warmup / result.duration_s, outcome=outcome)
     return sample
@@ -154,6 +155,7 @@ def _election_medians(result: ScenarioResult, began: float, ended: float) -> dic
     however many elections it had."""
     metrics_by_election = []
     for election in result.elections:
+        # in a stall, the old leader carried on and nobody was elected
         if began <= election.origin <= ended and not election.stalled:
             as_round = DrillRound(number=1, total=1, fault=election.fault, judged=True, reason="", election=election)
             metrics_by_election.append(round_metrics(as_round))

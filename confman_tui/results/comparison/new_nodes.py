@@ -1,7 +1,8 @@
 """Finds out whether only one side of a comparison was measured on cold nodes.
 
 Confman's nodes are several times slower while .NET compiles, which it does under load: idle time helps little. So they
-are warm after a minute of load, as far as saved runs show it. Other systems' nodes are warm at the age of a minute."""
+count as warm after a minute of load, which we add up from the saved runs on the same nodes. Other systems' nodes count
+as warm a minute after their start. In names, *new* nodes are cold nodes, on either side."""
 
 from __future__ import annotations
 
@@ -36,7 +37,7 @@ def side_on_new_nodes(
 
 
 def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()) -> str:
-    """Return a sentence on `side_on_new_nodes`; empty if there is none."""
+    """Say which side may have run on cold nodes, and why we think so; empty if neither or both did."""
     side = side_on_new_nodes(old, new, saved)
     if side is None:
         return ""
@@ -63,8 +64,12 @@ def _has_served_less(own_s: float | None, other_s: float | None) -> bool:
 def _served_by_sides_s(
     first: Sequence[Manifest], second: Sequence[Manifest], saved: Collection[Manifest]
 ) -> tuple[float | None, float | None]:
-    """Return `_served_s` of both sides. The start of a user's nodes is often unknown, as on other machines. If that is
-    so on both sides, the nodes may have run all along, and the runs on the same endpoints count."""
+    """Return the seconds of load that each side's nodes had served; None for a side where that is unknown.
+
+    It is often unknown when a user's nodes were started, for example if they run on other machines. If no run of either
+    side knows it, the nodes may have run all along, so every earlier run on the same endpoints counts. Otherwise, the
+    runs that don't know it are left out.
+    """
     loads = without_copies(run for run in (*saved, *first, *second) if run.kind in _KINDS_WITH_LOAD)
     if any(run.cluster.demo or run.cluster.nodes_started is not None for run in (*first, *second)):
         first = [run for run in first if run.cluster.nodes_started is not None]

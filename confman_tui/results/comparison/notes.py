@@ -1,4 +1,8 @@
-"""Words what a reader must know of the compared runs. A note says what was seen, and names no cause."""
+"""Words what a reader must know of the compared runs. A note says what was seen, and names no cause.
+
+A `ComparisonNote` has a full text, a brief form for the overview, and a rank that decides which notes get one of the
+overview's few places. A *handicap* is something other than the change that could have slowed one side.
+"""
 
 from __future__ import annotations
 
@@ -97,7 +101,7 @@ def notes_on_sides(old: Side, new: Side) -> Iterator[ComparisonNote]:
         yield ComparisonNote(busier.format("old"), _BUSY_MACHINE, NoteRank.HANDICAP, "old", Handicap.BUSY_MACHINE)
     elif was_busier(new.conditions, old.conditions):
         yield ComparisonNote(busier.format("new"), _BUSY_MACHINE, NoteRank.HANDICAP, "new", Handicap.BUSY_MACHINE)
-    pacer = old.pacer or new.pacer
+    pacer = old.pacer or new.pacer  # "think time" or "the fixed rate", if the load itself set the throughput
     if pacer:
         text = f"{pacer} caps req/s, so go by p50"
         yield ComparisonNote(text, text, NoteRank.PACE)
@@ -113,7 +117,8 @@ def _read_roles_text(side: Side) -> str:
 
 def omitted_percentiles_text(side: Side, metrics: Sequence[ComparedMetric]) -> str:
     """Name the percentiles that are compared neither for all requests, nor for reads or writes."""
-    has_no_latencies = side.manifests[0].kind is RunKind.DRILL or side.manifests[0].objective
+    is_capacity_search = bool(side.manifests[0].objective)
+    has_no_latencies = side.manifests[0].kind is RunKind.DRILL or is_capacity_search
     if has_no_latencies:
         return ""
     compared = {metric.name for metric in metrics}

@@ -3,6 +3,9 @@
 A side is either all old runs or all new ones. A scenario gives one `Sample` for each repeat, a drill one for each round
 that could be checked, and a capacity search a single one. Beside the samples, the pool gathers what the comparison's
 notes are made of, such as faults, changes of the load and lost writes.
+
+Each repeat of ``--repeat`` is saved as a run of its own, and their manifests share a ``group``. Without a group, a
+result gives the samples of all its repeats.
 """
 
 from __future__ import annotations
@@ -84,9 +87,13 @@ class PooledSamples(msgspec.Struct):
         return names
 
     def use_oldest_rule(self, all_samples: Sequence[Sample]) -> None:
+        """Recompute this side's throughputs as the oldest release among ``all_samples``, those of both sides, did.
+        Releases have computed throughput in different ways, which `earlier_rule` lists."""
         self.samples = earlier_rule.by_oldest_rule(self.samples, all_samples, self.manifests[0])
 
     def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
+        """Add a saved run's samples, each with what only the manifest knows: when the run started, which repeats
+        belong together, and whether its release may have counted a queue at the run's end as throughput."""
         self.manifests.append(manifest)
         invocation = manifest.group or manifest.id
         may_count_queue = manifest.may_count_queue_and_probe
@@ -112,7 +119,8 @@ def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
         pooled.notes += [ComparisonNote(text) for text in left_out]
         pooled.notes.append(ComparisonNote("", "runs without results are left out", NoteRank.FLAWED_RUN))
 
-    # Samples that were stopped early, or whose load stood still, are used only if there are no others.
+    # Samples that were stopped early are used only if there are no others. So are those whose load stood still, which
+    # means that the load generator was paused or this machine slept.
     sound = [sample for sample in pooled.samples if sample.completed and not sample.load_stood_still]
     if sound:
         pooled.notes += [ComparisonNote(text, text) for text in _texts_on_flawed(pooled.samples)]
@@ -153,6 +161,7 @@ def _pool_scenario(pooled: PooledSamples, run: SavedRun) -> None:
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
         raise UsageError(f"{run.id} has no results: {why}")
+    # the per-second counts are needed only to tell which failures happened outside any fault or election
     seconds = run.measured_seconds() if result.outcome.failures else ()
     pool_result(pooled, run.manifest, result, seconds)
 
@@ -160,7 +169,7 @@ def _pool_scenario(pooled: PooledSamples, run: SavedRun) -> None:
 def pool_result(
     pooled: PooledSamples, manifest: Manifest, result: ScenarioResult, seconds: Sequence[SecondsBucket] = ()
 ) -> None:
-    """Add a scenario's result to the pool. The ``seconds`` are those of its last repeat."""
+    """Add a scenario's result to the pool. ``seconds`` are the per-second counts of its last repeat."""
     pooled.add(manifest, _scenario_samples(manifest, result, seconds))
     pooled.load_changes |= load_changes(result)
     pooled.faults_by_key.add(" + ".join(sorted(faults_by_key(result))) or "none")
@@ -172,7 +181,7 @@ def pool_result(
     pooled.latency_histograms.append(outcome.histogram)
 
     for election in result.elections:
-        if not election.stalled:
+        if not election.stalled:  # in a stall, the old leader carried on and nobody was elected
             pooled.faults.add(election.fault.name if election.fault else "")
     pooled.notes += notes_on_run(manifest.id, result)
     pooled.lost += _lost_or_diverged(result.verification)
@@ -180,10 +189,11 @@ def pool_result(
 
 def _scenario_samples(manifest: Manifest, result: ScenarioResult, seconds: Sequence[SecondsBucket]) -> list[Sample]:
     """Return a sample for each repeat that the saved run stands for, with the conditions under which it ran."""
-    # if each repeat has its own folder, its metrics are those of that run alone
+    # in a group, the earlier repeats are saved runs of their own, so only the latest counts here
     samples = (latest_run_sample(result),) if manifest.group else repetition_samples(result)
-    # a result without parts stands in for each of its repeats
-    *earlier_runs, last_run = result.parts[-len(samples) :] or [result] * len(samples)
+    # The samples are those of the last repeat, or of all. A result without parts stands in for each of its repeats.
+    sampled_runs = result.parts[-len(samples) :] or [result] * len(samples)
+    *earlier_runs, last_run = sampled_runs
     conditions = [conditions_of(run) for run in earlier_runs]
     conditions.append(conditions_of(last_run, seconds))
     return [replace(sample, conditions=own) for sample, own in zip(samples, conditions, strict=False)]

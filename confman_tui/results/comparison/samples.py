@@ -10,6 +10,9 @@ was taken next to a sample of the other side. With A for an old invocation and B
     A A A B B B     (A A A) (B B B)     one sample on each side
     A B A B         (A) (B) (A) (B)     two on each side
     A B B A         (A) (B) (B) (A)     two on each side
+
+With enough independent samples, a significance test decides. With fewer, a change gets a verdict only if it is outside
+the *noise band*: the range by which unchanged runs can differ, which `noise_band` computes.
 """
 
 from __future__ import annotations
@@ -69,8 +72,11 @@ def compare_samples(
     with_more_keys: OldOrNew | None = None,
     are_comparable: bool = True,
 ) -> tuple[MetricComparison, ...]:
-    """Test the samples, unless grouping the runs has left too few, or a side has only runs whose load stood still.
-    What no test decides gets a noise band."""
+    """Return a row with a verdict for each metric. A metric that no test decides gets a noise band.
+
+    No test is made if grouping the runs has left too few samples, or if the load generator stood still in a run. Such
+    runs are passed in only if their side has no others. ``on_new_nodes`` is the side that cold nodes may have slowed.
+    """
     old_runs = list(chain.from_iterable(old))
     new_runs = list(chain.from_iterable(new))
     were_runs_grouped = any(len(runs) > 1 for runs in (*old, *new))
@@ -106,7 +112,8 @@ def _untested(metric: ComparedMetric, old: Sequence[Sample], new: Sequence[Sampl
 
 
 def _unless_keys_can_explain(row: MetricComparison, with_more_keys: OldOrNew) -> MetricComparison:
-    """Keep a test's verdict only if the side with more keys is the better one."""
+    """Keep a test's verdict only if the side with more keys is the better one. More keys slow a cluster down, so they
+    can explain why that side is worse, but not why it is better."""
     if row.better_side == with_more_keys:
         return row
     verdict = ComparisonVerdict.KEYS_DIFFER

@@ -1,6 +1,10 @@
-"""Words comparisons: values, changes and summaries, which JSON has too.
+"""Formats the values, changes and summaries of comparisons, for tables, headlines and JSON.
 
-A `RunComparison` compares the old and the new runs of one scenario. Each of its *rows* is a `MetricComparison`.
+A `RunComparison` compares the old and the new runs of one scenario. Each of its *rows* is a `MetricComparison`. Besides
+better, worse and no difference, a row's verdict can be:
+
+- *undecided*: the runs are too few or too unlike to decide;
+- *withheld*: it was better or worse, but something other than the change can explain that, such as failed requests.
 """
 
 from __future__ import annotations
@@ -205,7 +209,8 @@ def _telling_rows(comparison: RunComparison) -> list[MetricComparison]:
 
 
 def _rank_of(candidate: _ScenarioRow) -> int:
-    """Return the metric's place in `_HEADLINE_METRICS`. Where the load caps throughput, that and p50 swap places."""
+    """Return the metric's place in `_HEADLINE_METRICS`. If think time or a fixed rate caps the throughput, a change
+    shows in p50 instead, so these two swap places."""
     comparison, row = candidate
     name = row.metric.name
     if comparison.is_capped(row):
@@ -285,7 +290,7 @@ def _why_undecided_text(comparison: RunComparison) -> str:
         return f"no verdict, {verdict}: {key_counts_text(comparison)}"
     if verdict is not ComparisonVerdict.TOO_FEW:
         return str(verdict)
-    is_experiment = comparison.old.sample_kind == "sample"
+    is_experiment = comparison.old.sample_kind == "sample"  # that of ``ab``, which runs the sides in pairs
     return "too few pairs to say" if is_experiment else "too few runs to tell"
 
 

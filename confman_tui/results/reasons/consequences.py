@@ -1,4 +1,11 @@
-"""Tells which findings of a run or drill only follow from another one, so that the cause is shown once."""
+"""Tells which findings of a run or drill only follow from another one, so that the cause is shown once.
+
+There are three such causes: nodes that crashed, a restart of the whole cluster, and a cluster that did not start again
+after a simulated power cut.
+
+A finding consists of typed *statements*. ``SomeStatement.read`` returns a statement as that class, or None if it is of
+another kind. A finding's ``brief`` is its short label.
+"""
 
 from __future__ import annotations
 
@@ -52,14 +59,15 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
     if crash is not None and finding is not crash and _follows_from_crash(finding, crash):
         return crash
     restart = next((other for other in findings if other.kind == ClusterWasRestarted.kind), None)
-    if restart is not None and _is_time_of_restart(finding, restart):
+    if restart is not None and _is_unobserved_time_of_restart(finding, restart):
         return restart
     power_cut = next((other for other in findings if other.brief == Reason.NOT_RESTARTED), None)
     return power_cut if finding is not power_cut and finding.brief in _OF_A_LOST_QUORUM else None
 
 
-def _is_time_of_restart(finding: Finding, restart: Finding) -> bool:
-    """Return whether the finding tells of no more unobserved time than the cluster was away."""
+def _is_unobserved_time_of_restart(finding: Finding, restart: Finding) -> bool:
+    """Return whether the finding reports time in which the cluster was not observed, and the restarts explain all of
+    it. Each restart explains the time for which the cluster was down, and `MIN_UNOBSERVED_S` more."""
     gaps = list(filter(None, map(ClusterNotObserved.read, finding.statements)))
     if not gaps:
         return False
@@ -69,8 +77,8 @@ def _is_time_of_restart(finding: Finding, restart: Finding) -> bool:
 
 
 def _follows_from_crash(finding: Finding, crash_finding: Finding) -> bool:
-    """Return whether the finding is usual once the crashes have cost the quorum, or only says that the crashed nodes
-    are gone."""
+    """Return whether the crashes explain the finding. They do if they have cost the quorum and the finding is a usual
+    effect of that, or if the finding only says that the crashed nodes are gone."""
     crashes = list(filter(None, map(NodeCrashed.read, crash_finding.statements)))
     lost_nodes: set[str] = set()
     for crash in crashes:

@@ -56,6 +56,7 @@ def troubles_of(run: ScenarioResult) -> list[Finding]:
     troubles = []
     for repeat in repeats:
         troubles += [finding for finding in repeat.findings if not finding.check]
+    # a saved run has them as text
     for repeat in repeats:
         troubles += [Finding.of_saved_reason(reason) for reason in repeat.troubles]
     without_duplicates = {trouble.identity: trouble for trouble in troubles}
@@ -63,7 +64,8 @@ def troubles_of(run: ScenarioResult) -> list[Finding]:
 
 
 def run_findings(run: ScenarioResult) -> Iterator[Finding]:
-    """Yield all findings of a run. Those of the parent of repeats are about totals, and no verdict relies on them."""
+    """Yield all findings of a run. For a result that combines several repeats, they are about the totals. No verdict
+    relies on those, since each repeat is checked by itself."""
     outcome = run.outcome
     repeats = repetitions_of(run)
     # a repeat is unmeasured if it was stopped before its first measured request, as in its warm-up
@@ -130,8 +132,11 @@ def _count_findings(run: ScenarioResult) -> Iterator[Finding]:
 
 
 def _uncounted_request_findings(run: ScenarioResult) -> Iterator[Finding]:
-    """Warn of the requests that are in no metric. A run of 0.9.0 or earlier keeps its verdict: its last few requests
-    were often not sent, however fast the cluster was."""
+    """Warn of the requests that are in no metric, because they were never sent or never ended.
+
+    Runs of 0.9.0 or earlier, which have no ``window_s``, get no such warning. Their last few requests were often not
+    sent, however fast the cluster was.
+    """
     outcomes = [part.outcome for part in run.parts or [run] if part.outcome.window_s is not None]
     never_sent = sum(outcome.not_started for outcome in outcomes)
     if never_sent:
@@ -174,7 +179,7 @@ def _capacity_findings(series: RunSeries, capacity: Capacity) -> Iterator[Findin
         yield Finding.of_statement(EXIT_OK, SearchThrottled())
 
     if capacity.rps is None:
-        # No rate was sustained. That is the cluster's failure only if neither we nor a stop ended the search.
+        # No rate was sustained. The cluster is not to blame if the load generator was the limit, or the search stopped.
         was_cut_off = capacity.generator_bound or series.stopped_early
         is_measured = capacity.lowest_failed_trial is not None and not was_cut_off
         statement = NoRateSustained(capacity.result_text, is_measured=is_measured, is_unreliable=capacity.is_unreliable)

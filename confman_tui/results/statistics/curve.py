@@ -1,4 +1,8 @@
-"""Finds the throughput's shape and knee, and the latency's slope, in a series: runs that differ in one setting."""
+"""Finds the throughput's shape and knee, and the latency's slope, in a series: runs that differ in one setting.
+
+Each value of that setting is a *step*, a `SeriesPoint`, with a result for each scenario. Only a series over key counts
+runs several scenarios, so the functions on throughput read a step's first result.
+"""
 
 from __future__ import annotations
 
@@ -27,10 +31,10 @@ class CurveShape(Enum):
     """What the throughput of a series did, in all repeats."""
 
     GREW = auto()
-    """At each step."""
+    """It rose at each step."""
     LEVELLED_OFF = auto()
     FELL = auto()
-    """From the best step to the last."""
+    """It fell from the best step to the last."""
     UNCLEAR = auto()
 
 
@@ -143,9 +147,12 @@ def shape_of(points: Sequence[SeriesPoint]) -> CurveShape:
 
 
 def _grew(before: SeriesPoint, after: SeriesPoint) -> bool:
-    """Return whether throughput rose clearly or, in a small step, by at least half as much as the load."""
-    ratio = min(_LEVEL_RATIO, (1 + after.value / before.value) / 2)
-    return min(_rates_of(after)) > ratio * max(_rates_of(before))
+    """Return whether throughput rose by `_LEVEL_RATIO`, or by half as much as the load if that is less.
+
+    Example: from 10 to 11 users, the load rises by 10 %, so a rise of 5 % is enough.
+    """
+    needed_ratio = min(_LEVEL_RATIO, (1 + after.value / before.value) / 2)
+    return min(_rates_of(after)) > needed_ratio * max(_rates_of(before))
 
 
 def _rates_of(point: SeriesPoint) -> list[float]:

@@ -1,4 +1,7 @@
-"""Computes the metrics of a drill's rounds (each injects a fault and waits for recovery) and their distribution."""
+"""Computes the metrics of a drill's rounds (each injects a fault and waits for recovery) and their distribution.
+
+A round is ``judged`` if it could be checked. The others are inconclusive, and count in no statistic.
+"""
 
 from __future__ import annotations
 
@@ -51,10 +54,11 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
     """
     # the defaults of getattr are for a round without an election, or without a recorded recovery
     metrics = {name: getattr(round_.election, field, None) for name, field in _ELECTION_FIELD_BY_METRIC.items()}
-    if round_.downtime is not None:
+    if round_.downtime is not None:  # set if it is not the election's: a longer outage, or a rolling restart's total
         metrics["without_writes_s"], metrics["uncertainty_s"] = round_.downtime
     elif round_.judged and metrics["without_writes_s"] is None:
-        metrics["without_writes_s"] = 0.0  # leaving the round out would raise the median
+        # No downtime was seen. That counts as 0, since leaving the round out would raise the median.
+        metrics["without_writes_s"] = 0.0
     metrics["client_stall_s"] = round_.client_stall_s
     for step in RECOVERY_STEPS:
         metrics[f"back_{step}"] = getattr(round_.back, step, None)

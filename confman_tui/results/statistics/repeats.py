@@ -2,6 +2,8 @@
 
 With ``--repeat``, each run has a `ScenarioResult` of its own. `repeated` makes them the ``parts`` of one more
 `ScenarioResult`, their *parent*, whose ``repeats`` list each run's main metrics as a `Repetition`.
+
+The parent's totals are for display. Its verdict follows from the parts, each of which keeps its own findings.
 """
 
 from __future__ import annotations
@@ -101,6 +103,7 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
     return replace(
         last,
         parts=tuple(parts),
+        # These two are read from the parts. The parent must not show those of the last repeat as its own.
         findings=(),
         troubles=(),
         repeats=_numbered_repetitions(parts),
@@ -113,7 +116,7 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
         generator_bound=_last_set(part.generator_bound for part in parts),
         longest_failure_s=max(failure_times_s, default=None),
         trend=last_with_trend.trend,
-        note=last.note or last_with_trend.note,
+        note=last.note or last_with_trend.note,  # a run's note describes its trend, which may be an earlier repeat's
         outcome=replace(last.outcome, invalid=invalid_because),
         node_data=_last_set(part.node_data for part in parts) or "",
         thresholds=reduce(merge_worst_results, (part.thresholds for part in parts)),
@@ -128,6 +131,8 @@ def _numbered_repetitions(parts: Sequence[ScenarioResult]) -> tuple[Repetition, 
 
 
 def _total_monitoring_load(parts: Sequence[ScenarioResult]) -> MonitoringLoad | None:
+    """Sum the monitoring's requests. `MonitoringLoad.plus` keeps the polling intervals of its first operand, so the sum
+    begins with the last repeat, which the parent's other settings describe too."""
     loads = [part.watch for part in reversed(parts) if part.watch is not None]
     return reduce(MonitoringLoad.plus, loads) if loads else None
 
@@ -219,7 +224,7 @@ def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdic
         return None
     if len(checks) == 1:
         return checks[0]
-    with_oldest_read = max(checks, key=lambda check: check.oldest_s or 0.0)
+    with_stalest_read = max(checks, key=lambda check: check.oldest_s or 0.0)
     stale_by_node: Counter[str] = Counter()
     for check in checks:
         stale_by_node += Counter(check.stale_by_node)
@@ -228,13 +233,14 @@ def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdic
         **_sums_by_field(checks, _READ_CHECK_COUNT_FIELDS),
         linearizable=_are_all_linearizable(checks),
         stale_by_node=dict(stale_by_node),
-        oldest_s=with_oldest_read.oldest_s,
-        oldest_uncertainty_s=with_oldest_read.oldest_uncertainty_s,
+        oldest_s=with_stalest_read.oldest_s,
+        oldest_uncertainty_s=with_stalest_read.oldest_uncertainty_s,
         broken=violations[:MAX_LISTED_VIOLATIONS],
         enough=all(check.enough for check in checks),
         note=_distinct_notes(checks),
-        promised=with_oldest_read.promised,
-        promise=with_oldest_read.promise,
+        # Whether the system promises linearizable reads, and the sentence that says so, can't be summed.
+        promised=with_stalest_read.promised,
+        promise=with_stalest_read.promise,
     )
 
 
