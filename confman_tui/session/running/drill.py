@@ -1,4 +1,11 @@
-"""Runs an election drill (repeated faults under load): starts the load, runs the rounds and saves the results."""
+"""Runs an election drill (repeated faults under load): starts the load, runs the rounds and saves the results.
+
+Each round injects its fault once the cluster is *steady*: all nodes follow one leader, and writes succeed at an even
+rate. ``drill_rounds.py`` runs the rounds, and ``drill_rules.py`` has their rules.
+
+Faults on nodes that this program did not start normally need ``--allow-faults``. The TUI can instead list the nodes'
+processes in a dialog. If the user confirms that, the drill gets a *permit* (`DrillPermit`) for those processes.
+"""
 
 from __future__ import annotations
 
@@ -92,7 +99,7 @@ async def _prepare_load(session: Session, warmup_s: float) -> ScenarioRun | None
 
 
 def _plan_of_load(session: Session) -> RunPlan:
-    """A count that the dashboard has for its scenarios does not apply: the rounds end a drill."""
+    """Plan the drill's load. It ends with the last round, so a request count that is set in the TUI does not apply."""
     return replace(plan_for(session, session.settings.drill_scenario), count=None)
 
 
@@ -119,13 +126,16 @@ async def _plan_drill(session: Session, permit: DrillPermit | None) -> DrillPlan
     if settings.fault == ROLLING_RESTART:
         members = tuple(restart_order(injector))
         plan = replace(plan, rounds=len(members), members=members)
-    if permit is not None:  # its question has made the checks below, and each fault repeats those of its node
+    if permit is not None:
+        # `drill_question` has made the checks below for the TUI's dialog, and each fault checks its node again.
         return plan
     try:
         preview = await asyncio.to_thread(preview_drill, injector, settings.fault, plan.rounds)
     except FaultRefusedError as error:
         raise UsageError(str(error)) from None
     if plan.power_cut:
+        # It removes the quorum on purpose, and the preview has refused it unless this program started the nodes. So
+        # there is no quorum to protect, and no command of the user's to confirm.
         return plan
     if why := why_never_safe(monitor.view.membership, "a drill"):
         raise UsageError(why)
@@ -219,7 +229,8 @@ async def _drill_under_load(
 ) -> DrillResult:
     cluster.start_load()
     try:
-        # Only a state under load can be steady; the probe's regular writes before that must not count.
+        # Whether the cluster is steady is judged by the last `steady_s` seconds of writes, so the load must fill those.
+        # Before the load, the monitor's probe (small writes that detect downtime) alone could pass for a steady rate.
         await sleep_or_until_set(warmup_s + plan.steady_s + LOAD_STARTUP_S, stop)
         return await run_rounds(cluster, plan)
     finally:
