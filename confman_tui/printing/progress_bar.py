@@ -65,6 +65,7 @@ class ProgressBar:
             case events.SeriesStepEnded(series):
                 self._is_capacity_search = series.capacity is not None
                 self._step_count = len(series.wanted) * len(series.scenarios)
+        # Faults and changes of the cluster get no line of their own above the bar, so the bar shows the latest.
         if line is not None and line.level is not Level.INFO and is_left_to_summary(event, line):
             self._news = line
 
@@ -82,7 +83,8 @@ class ProgressBar:
         self._metrics = ""
 
     def _advance_in_round(self) -> None:
-        """Add a third of a round, for its fault or for the undoing. Only the round's end adds the last third."""
+        """Advance by a third of a drill's round: once when its fault is injected, and once when that is undone. Only
+        the round's end adds the last third."""
         third = 1 / 3 / self._round_count
         share_after_undoing = (self._rounds_done + 2 / 3) / self._round_count
         self._share_done = min(self._share_done + third, share_after_undoing)
@@ -119,7 +121,8 @@ class ProgressBar:
         return ", ".join(parts)
 
     def _share_of_all_runs(self, run: events.ScenarioStarted, share_of_run: float) -> float:
-        """Return the share of the run itself if the number of runs is not known, as that of a search's trials."""
+        """Return the share of all runs that is done. If their number is unknown, as in a capacity search, return the
+        share of the current run."""
         different_runs = self._step_count if run.step else self._scenario_count
         run_count = different_runs * run.runs
         if self._is_capacity_search or run_count <= self._runs_done:

@@ -1,4 +1,9 @@
-"""Builds the page of a comparison of saved runs."""
+"""Builds the page of a comparison of saved runs.
+
+The page begins with the *answer*, one line on whether the change helped, and the *overview*, which has a bar for each
+scenario. A *brief* page is the short form for a terminal, which shows only each section's ``brief`` table. A *tone* is
+a colour by its meaning, such as ``good`` or ``warn``.
+"""
 
 from __future__ import annotations
 
@@ -53,7 +58,7 @@ def comparison_page(
     previous_differences = NO_TABLE
     for comparison in comparisons:
         differences = _differing_settings_table(comparison)
-        if differences != previous_differences:
+        if differences != previous_differences:  # scenarios in a row that differ alike share one table
             sections.append(Section(differences, place="wide"))
             previous_differences = differences
         sections.append(_scenario_section(comparison, is_alone=len(comparisons) == 1, with_graphs=with_graphs))
@@ -112,14 +117,16 @@ def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[st
 
 
 def _is_in_doubt(comparison: RunComparison) -> bool:
-    """Cold nodes cast no doubt on a verdict from a noise band, which allows for them."""
+    """Return whether the answer needs a warning: runs failed, the sides are not comparable, clearly more requests
+    failed on the new side, or only one side ran on cold nodes."""
     if comparison.failures or comparison.not_comparable or failing_side(comparison.metrics) == "new":
         return True
+    # Cold nodes matter only to a significance test. Without one, a verdict needs a change too large for them to cause.
     return comparison.is_tested and comparison.on_new_nodes is not None
 
 
 def _scenario_section(comparison: RunComparison, *, is_alone: bool, with_graphs: bool) -> Section:
-    """Return all metrics of a scenario, which a brief page has only if there is no other."""
+    """Return the section with all metrics of a scenario. A brief page shows it only if the scenario ``is_alone``."""
     notes = comparison_notes.notes_on_method(comparison) if is_alone else [comparison.omitted_metrics_note]
     shown = replace(comparison, name=comparison.title, notes=tuple(notes))
     section = metrics_section(shown, words.side_lines(comparison), with_graphs=with_graphs)
@@ -151,6 +158,7 @@ def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequenc
             warnings.append(warning(ON_UNLIKE_RUNS, _not_comparable_text(comparison, reset_key), comparison.title))
     only_label = replace(ON_UNLIKE_RUNS, text="")  # each problem has its own remedy
     for problem in problems:
+        # a scenario that only one side ran has a row in the overview that says so
         is_said_by_its_rows = isinstance(problem, UncomparedRows) and problem.is_one_sided
         if not is_said_by_its_rows:
             warnings.append(warning(only_label, problem))
@@ -200,9 +208,10 @@ def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wit
 
 
 def _verdict_cell(row: MetricComparison, comparison: RunComparison) -> str:
-    """Leave out a verdict that all rows share, which is above the table."""
+    """Return the row's verdict or, for a change inside the noise band, the factor that a verdict would need."""
     if row.ratio and not row.ratio.is_large:
         return f"within the noise of {factor_text(row.ratio.needed)}"
+    # if all rows are undecided for the same reason, the line above the table gives it
     return "" if words.is_undecided(comparison) else str(row.verdict)
 
 

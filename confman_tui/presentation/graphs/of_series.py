@@ -1,4 +1,8 @@
-"""Builds the graphs of a series of runs: throughput and latency against the parameter that was varied."""
+"""Builds the graphs of a series of runs: throughput and latency against the parameter that was varied.
+
+A series has a *step*, a `SeriesPoint`, for each value of that parameter. In a capacity search, the steps are its
+*trials*, each at one offered rate. A *role*, such as ``ok``, ``asked`` or ``knee``, is the key that selects a colour.
+"""
 
 from __future__ import annotations
 
@@ -147,7 +151,8 @@ def _metric_lines(series: RunSeries, scenario: str, metrics: Sequence[tuple[str,
 
 
 def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
-    """Return graphs with a point for each row of the table of trials. The list is empty without trials."""
+    """Plot latency and throughput by offered rate, with a point for each trial. The list is empty without trials."""
+    # a void trial was stopped or had a fault, so it says nothing about its rate
     trials: list[_Trial] = [
         (float(trial.rate), point.results[0])
         for point, trial in zip(series.points, capacity.trials, strict=False)

@@ -51,8 +51,8 @@ def chart_steps(buckets: Sequence[SecondsBucket]) -> list[RequestStep]:
 
 
 def _without_fragments(steps: Sequence[RequestStep], shortest_s: float) -> list[RequestStep]:
-    """Join each fragment of a step, as at a run's end, to its neighbour: a few requests in a few milliseconds are no
-    rate."""
+    """Join each step that is shorter than ``shortest_s`` to its neighbour. Such a fragment occurs at a run's end, and
+    its few requests in a few milliseconds would give a misleading rate."""
     joined: list[RequestStep] = []
     for step in steps:
         if joined and min(_length_s(step), _length_s(joined[-1])) < shortest_s:
@@ -72,9 +72,11 @@ def _slices_and_gaps(buckets: Sequence[SecondsBucket]) -> Iterator[RequestStep]:
     for bucket in buckets:
         if bucket.ok or bucket.failed:
             slices += bucket.steps(fine=True)
-    slices.sort(key=lambda step: step.start)  # a late worker's slices are in a later bucket than their time
+    # if a worker process reported late, its slices are stored in a later bucket than the one of their time
+    slices.sort(key=lambda step: step.start)
     run_end = buckets[-1].end
-    slices.append(_empty_step(run_end, run_end))  # not yielded, but has the gap before it filled
+    # This sentinel makes the loop fill the gap up to the run's end. It has no length, so it is not yielded itself.
+    slices.append(_empty_step(run_end, run_end))
 
     covered_until = buckets[0].start
     for step in slices:

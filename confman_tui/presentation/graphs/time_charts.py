@@ -1,4 +1,9 @@
-"""Builds a report's graphs over time: throughput, latency, failures and cluster lanes."""
+"""Builds a report's graphs over time: throughput, latency, failures and cluster lanes.
+
+`TimeChartData` has the run's requests twice. Its ``rows`` are the samples of a second or more, which the tooltip shows.
+Its ``steps`` are what is drawn, and can be as short as a tenth of a second. A *lane* is a row of coloured periods, such
+as one node's states. A `Mark` is a vertical line or a shaded period behind a graph's lines.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +64,7 @@ def _event_marks(data: TimeChartData) -> tuple[Mark, ...]:
     marks = []
     if data.warmup_s:
         marks.append(Mark(0.0, "warm-up, not measured", "warmup", data.warmup_s))
-    marks += data.gap_marks
+    marks += data.gap_marks  # client stalls, and other times without a success that are not write downtime
     marks += [Mark(downtime.start_s, downtime.tooltip, "gap", downtime.end_s) for downtime in data.downtime_spans]
     marks += [mark for mark in data.incident_marks if mark.role in (IncidentKind.FAULT, IncidentKind.ELECTION)]
     return tuple(marks)
@@ -107,7 +112,7 @@ def _latency_graph(data: TimeChartData) -> Graph | None:
     waits_ms = _y_values(data.wait_lines)
     if not latencies_ms and not waits_ms:
         return None
-    # a refusal within microseconds does not stretch the axis
+    # a request that was refused within microseconds must not stretch the axis downwards
     fastest_ms = min(latencies_ms, default=0.0)
     y = Axis.log_covering(latencies_ms + [wait_ms for wait_ms in waits_ms if wait_ms > fastest_ms])
 

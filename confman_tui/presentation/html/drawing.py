@@ -193,8 +193,11 @@ def _fits_between(text: str, start: float, end: float, x: Axis) -> bool:
 
 
 def _draw_band_label(mark: Mark, x: Axis, y: float) -> Markup | None:
-    """Draw the first of the band's short labels that fits into it. If none does, a band with several of them (a stall)
-    gets a hidden label, for when the user zooms in."""
+    """Draw the first of the band's short labels that fits into it.
+
+    If none fits, most bands get no label. A client stall, which is the only band with several short labels, gets its
+    full text as a hidden label, for when the user zooms in.
+    """
     assert mark.end is not None
     fitting = [text for text in mark.short_labels if _fits_between(text, mark.x, mark.end, x)]
     if not fitting and len(mark.short_labels) < 2:

@@ -6,6 +6,9 @@
     ░ noise                 3×  2×              2×  3×
 
 The cells on one side of the centre are an *arm*. The shaded *band* has the changes that may be noise.
+
+Of a `ChangeBar`'s texts, ``value`` is the factor (``3.2×``), ``mark`` the verdict's symbol (``✓``), ``measure`` the
+metric's name, and ``reason`` says why the row can get no verdict.
 """
 
 from __future__ import annotations
@@ -95,7 +98,7 @@ class TextBars:
 
     @property
     def legend(self) -> list[StyledLine]:
-        """The band's sample with the factors below their places, and the reasons for which the rows have no room."""
+        """The band's legend with the axis' tick labels, followed by footnotes with the reasons that no row shows."""
         scale = f"{_BAND} {BAND_TITLE}" if self._picture.has_bands else ""
         widest_label = "10× " if self._axis.reach >= 2 else "1.2× "
         min_distance = max(len(widest_label) / self._arm, _MIN_TICK_DISTANCE)
@@ -170,8 +173,8 @@ def _total_width(column_widths: Mapping[int, int]) -> int:
 
 
 def _column_widths(picture: ChangeBars, room: int, longest_name: int) -> dict[int, int]:
-    """Return the widths of the columns that fit, by their index. A name gets more than ``longest_name`` only from what
-    the numbers leave."""
+    """Return the widths of the columns that fit, by their index. Column 0 has the rows' names. It is wider than
+    ``longest_name`` only if the other columns leave room to spare."""
     table = picture.numbers
     columns = zip(table.heading, *table.rows, strict=True)
     widths = {index: max(map(cell_width, column)) for index, column in enumerate(columns)}
@@ -214,7 +217,7 @@ def _draw_bar_over(cells: StyledLine, bar: ChangeBar, speedup: float, axis: Chan
     arm = len(cells)
     band_length = cells.count((_BAND, "faint"))
     length = round(abs(axis.place(speedup)) * arm)
-    # rounding must not hide on which side of the band's edge the bar ends
+    # Rounding must not hide on which side of the band's edge the bar ends. A plain bar stays inside, others end beyond.
     if bar.tone != "plain" and speedup != 1:
         length = min(max(length, band_length + 1), arm)
     elif bar.band is not None:

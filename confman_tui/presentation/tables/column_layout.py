@@ -55,7 +55,8 @@ class ColumnLayout:
     def _drop_summands_unless_all_fit(
         self, summands: Sequence[int], optional: Sequence[int], required: Sequence[int]
     ) -> None:
-        """If the summands must go, they go first, since they leave room for the columns that would go before them."""
+        """Drop all summands now if the table would still be too wide when the first of them is due to be dropped. The
+        room that this frees may save the optional columns that would have been dropped before them."""
         first_summand = min(optional.index(index) for index in summands)
         left_at_their_turn = {*required, *optional[first_summand:]}
         if self._excess(left_at_their_turn) > 0:
@@ -67,7 +68,8 @@ class ColumnLayout:
         return sum(self._widths[index] + len(_GAP) for index in indexes) - len(_GAP) - self._width
 
     def lines(self, row: Sequence[str]) -> list[str]:
-        """Return the row's line, with its name above it and other cells below it if they are too long for it."""
+        """Return the row's lines. A cell of a long column that does not fit gets a line of its own: the row's name
+        above the row, and any other cell below it."""
         moved = [index for index in self._long if cell_width(row[index]) > self._widths.get(index, 0)]
         cells = []
         for index, width in self._widths.items():

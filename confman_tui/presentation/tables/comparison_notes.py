@@ -1,4 +1,5 @@
-"""What is said below a comparison's rows: the few notes of its overview, all notes, and what its sides are.
+"""Builds the texts below a comparison's rows: the overview's few notes, the full list of notes, and a description of
+the old and the new side.
 
 A row is one scenario. A note has a full text and, if it is important enough for the overview, a *brief* form without
 what differs from run to run. So the same brief note can apply to several rows, and is given once for them all.
@@ -46,7 +47,8 @@ def _notes_of(comparisons: Sequence[RunComparison]) -> Iterator[ComparisonNote]:
 
 
 def _with_places(text: str, comparisons: Sequence[RunComparison]) -> str:
-    """Put before a brief note where it applies: its rows unless they are all, and its side if it is only one."""
+    """Prefix a brief note with the rows and the side that it applies to, as in ``read-1u, new side: stopped early``.
+    The rows are not named if it applies to all of them, and the side is not named if it applies to both."""
     titles: list[str] = []
     sides: set[OldOrNew] = set()
     for comparison in comparisons:
@@ -94,7 +96,7 @@ def full_notes(comparisons: Sequence[RunComparison]) -> list[str]:
 
 
 def pointer_to_ab(comparisons: Sequence[RunComparison]) -> str:
-    """Return nothing unless a change was too small for a verdict from so few runs."""
+    """Return the advice to run ``ab`` if a change was too small for a verdict from so few runs; otherwise empty."""
     for comparison in comparisons:
         if any(row.ratio and not row.ratio.is_large for row in comparison.metrics):
             return POINTER_TO_AB

@@ -24,7 +24,7 @@ TONES: dict[str, Tone] = {
     words.MIXED_ANSWER: "bad",
     ComparisonVerdict.NO_DIFFERENCE: "plain",
 }
-"""By verdict; any other is a doubt."""
+"""The colour of each verdict that decides something. Callers choose the colour of the other verdicts."""
 _NAME = "scenario"
 _FAILED = "failed %"
 

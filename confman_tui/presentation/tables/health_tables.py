@@ -1,4 +1,8 @@
-"""Formats a cluster's health: a summary line, a table of the members, and tables of the problems found."""
+"""Formats a cluster's health: a summary line, a table of the members, and tables of the problems found.
+
+A member is checked for five *signals* (`HEALTH_SIGNALS`), such as whether it responds and whether it serves reads. Each
+is true, false, or None if it was not observed. ``member.works`` sums them up, and can be None too.
+"""
 
 from __future__ import annotations
 
@@ -53,7 +57,7 @@ _UNKNOWN_SIGNALS = {
 
 
 def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
-    """Return the state and the voters that are up; ``with_cause``, also what makes the cluster degraded."""
+    """Return the state and how many voters are up. ``with_cause`` adds what makes the cluster degraded."""
     state = health_word(health)
     if health.state is Health.UNAVAILABLE or health.why_unknown:
         return f"{state}: {health.findings[0].shown_text}"
@@ -87,7 +91,8 @@ def _voters_up_text(health: ClusterHealth) -> str:
 
 
 def _degradation_text(health: ClusterHealth) -> str:
-    """Return a text such as ``member down: n2, n3``, without what was not observed: the voters' count has that."""
+    """Return a text such as ``member down: n2, n3``. Unobserved members are left out, since the headline counts them
+    after the voters that are up."""
     subjects_by_label: dict[str, list[str]] = {}
     for finding in health.findings:
         if finding.severity is Severity.DEGRADED and finding.kind is not Problem.NOT_OBSERVED:
@@ -194,6 +199,8 @@ def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
 
 
 def _severity_text(finding: HealthFinding) -> str:
+    """Return the severity to show. If the leader may be a member whose address was not given, the cluster may well be
+    healthy, so that finding is shown as unknown."""
     return "unknown" if finding.kind is Problem.LEADER_NOT_LISTED else finding.severity
 
 

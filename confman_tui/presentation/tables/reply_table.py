@@ -43,6 +43,7 @@ def result_failures_table(result: ScenarioResult, names: NodeNames, label: str =
     groups = _tally_of(outcomes).groups
     table = failed_requests_table(groups, names, partial(time_in_run_text, result))
     title = f"{table.title}, {label}" if label else table.title
+    # a group has no node if only the cause of its failures was recorded
     causes_without_replies = {group.cause for group in groups if group.node is None}
     notes = _error_text_notes(outcomes, causes_without_replies, names)
     return replace(table, title=title, notes=notes)

@@ -40,7 +40,7 @@ class Table:
     rest_in: str = ""
     """Where what was cut can be read."""
     long_columns: Sequence[str] = ()
-    """Titles of the columns of text that must not be dropped, but may be too long for any row."""
+    """Titles of text columns that must not be dropped. A cell that is too long moves to a line of its own."""
     ranks: Sequence[int] = ()
     """If rows must go, those with the highest rank go first. Empty: the last ones do."""
     summand_columns: Sequence[str] = ()
@@ -113,8 +113,8 @@ class Table:
         return lines
 
     def styled_lines(self, width: int = MAX_TABLE_WIDTH) -> list[StyledLine]:
-        """Return the dimmed heading and each row in its tone. A name or a cell of ``long_columns`` for which dropping
-        the optional columns makes no room has a line of its own."""
+        """Return the dimmed heading and each row in its tone. If a row's name or a cell of ``long_columns`` does not
+        fit even without the optional columns, it gets a line of its own."""
         if not self.rows:
             return []
         long = self._indexes(self.long_columns)
