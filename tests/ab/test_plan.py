@@ -108,6 +108,7 @@ EXAMPLES = {
     "users": "3",
     "rate": "7",
     "duration": "4",
+    "count": "40",
     "warmup": "9",
     "payload": "77",
     "payload-kind": "json",

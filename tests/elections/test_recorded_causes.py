@@ -82,7 +82,7 @@ def test_a_real_confman_gets_its_true_cause_first_and_with_direct_evidence_alone
 
 
 def test_a_hanging_disk_is_named_in_place_of_a_longer_request_timeout(confman_runs):
-    text = " ".join(run_details_text(confman_runs("disk-load")).split())
+    text = " ".join(run_details_text(confman_runs("disk-load"), verbose=True).split())
     assert "took at least 10.0 s. Usual causes: a slow disk, or something else." in text
     assert "try --request-timeout" not in text
-    assert "try --request-timeout" in " ".join(run_details_text(confman_runs("overload-load")).split())
+    assert "try --request-timeout" in " ".join(run_details_text(confman_runs("overload-load"), verbose=True).split())

@@ -60,7 +60,7 @@ def test_a_long_session_fits_a_terminal():
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
     assert text.startswith("▲ passed with warnings (stale reads in #8) · 9 runs, 2 elections in them\n")
-    assert re.findall(r"\n(#\d), [\d.]+ s: node-\d elected in term", text) == ["#7", "#8"]
+    assert re.findall(r"\n2 times, the longest: (#\d), [\d.]+ s: node-\d elected in term", text) == ["#7"]
     assert "\nbetween runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
     assert "write-10u #7 ✓ 88.0 34.1 110 1.62 ± 0.02 s 0" in unwrapped(text)
     assert "\nfailed requests: 16 refused, 8 no leader\n" in text

@@ -197,7 +197,7 @@ def test_a_measured_window_a_lower_bound_and_frequent_elections_of_0_10_0(tmp_pa
     result = json.loads(said("runs", "show", "22.34-write", "--json", *where))["result"]
     assert (result["requests"], result["window_s"]) == (40, pytest.approx(2.0, abs=0.01))
     with_kill = " ".join(said("runs", "show", "23.09-write", *where).split())
-    assert "1.28 ± 0.07 s write downtime, client stall ≥ 7.00 s" in with_kill
+    assert "1.28 ± 0.07 s write downtime · client stall ≥ 7.00 s" in with_kill
     assert "durability passed: 0 lost" in said("check", "23.09-write", *where)
     assert "3 elections began within 14 s" in said("runs", "show", "watch", *where)
 

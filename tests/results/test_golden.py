@@ -16,6 +16,8 @@ GOLDEN = Path(__file__).parent.parent / "data" / "stored" / "results-3" / "runs"
 OF_THE_WRITER = {"files", "settings", "versions", "version", "machine", "cluster", "git"}
 """They describe the program that writes the file, so only their names are compared."""
 PROSE = {"text", "word"}
+DELETED_SENTENCES = {"no knee: 2 whole steps, and a bend shows with 3 or more"}
+"""Their fields stay, and are empty."""
 BY_NODE = {"per_node", "node_cpu", "stale_by_node", "error_texts"}
 
 
@@ -32,6 +34,9 @@ def differences(old, new, path="", *, values=True):
     elif isinstance(old, list) and isinstance(new, list) and (len(old) == len(new) or not values):
         for pair in zip(old, new, strict=False):
             yield from differences(*pair, f"{path}[]", values=values)
+    elif isinstance(old, str) and old in DELETED_SENTENCES:
+        if new != "":
+            yield f"{path}: {new!r} is not empty"
     # derived values are computed again from rounded ones
     elif values and new != (pytest.approx(old, abs=1.1e-3) if isinstance(old, float) else old):
         yield f"{path}: {old!r} became {new!r}"

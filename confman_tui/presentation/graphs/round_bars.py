@@ -9,6 +9,7 @@ import msgspec
 from confman_tui.elections.record.phases import ElectionPhase as ElectionPhase
 from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPhaseKind
 from confman_tui.elections.record.phases import phases_of
+from confman_tui.presentation.tables.drill_table import round_label
 from confman_tui.results.model import DrillRound
 
 THREE_PHASES = (ElectionPhaseKind.DETECTION, ElectionPhaseKind.VOTING, ElectionPhaseKind.FIRST_WRITE)
@@ -45,10 +46,6 @@ class RoundBars(msgspec.Struct, frozen=True):
         for bar in self.by_label.values():
             drawn.update(phase.kind for phase in bar.phases)
         return [kind for kind in ElectionPhaseKind if kind in drawn]
-
-
-def round_label(round_: DrillRound) -> str:
-    return str(round_.number) if round_.judged else f"{round_.number} ?"
 
 
 def round_bars(rounds: Sequence[DrillRound]) -> RoundBars:

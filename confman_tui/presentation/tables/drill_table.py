@@ -12,7 +12,6 @@ from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
 from confman_tui.elections.record.phases import won_s
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.presentation.graphs.round_bars import round_label
 from confman_tui.presentation.tables.election_text import term_change_text
 from confman_tui.presentation.tables.phase_columns import (
     PHASE_TITLES,
@@ -330,3 +329,7 @@ def _dip_text(recovery: NodeRecovery | None) -> str:
     if not recovery.dip_s:
         return "as before"
     return f"{100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.2f} s"
+
+
+def round_label(round_: DrillRound) -> str:
+    return str(round_.number) if round_.judged else f"{round_.number} ?"

@@ -65,7 +65,7 @@ def test_a_key_that_a_node_kept_after_its_delete():
     operations = (write(7, 2.0, A), write(0, 7.0), *found(7, 0, 0))
     finding = checked(*operations, faults=ISOLATION, elections=[ELECTION], lines=[line])
     assert (finding.word, finding_label(finding)) == ("1 write different", "1 key differs on node-1")
-    first, *lines, advice = PLAIN.render(remark_lines(finding_remarks([finding], NodeNames(NAMES)), 300)).splitlines()
+    first, *lines = PLAIN.render(remark_lines(finding_remarks([finding], NodeNames(NAMES)), 300)).splitlines()
     assert "1 key differs on node-1" in first
     assert lines == [
         "  Key ns/key",
@@ -79,7 +79,7 @@ def test_a_key_that_a_node_kept_after_its_delete():
         "     end   node-2 and node-3 have no such key",
         "  The key was deleted while node-1 was isolated.",
     ]
-    assert "how a node catches up" in advice
+    assert "how a node catches up" in first
 
 
 def test_a_sound_history_has_no_example():

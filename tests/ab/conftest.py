@@ -1,0 +1,1 @@
+from tests.support.scipy_fixture import stats  # noqa: F401
