@@ -1,4 +1,14 @@
-"""Builds the tiles of a result: its speed, write downtime, client stall, failed requests and lost writes."""
+"""Builds the tiles of a result: its speed, write downtime, client stall, failed requests and lost writes.
+
+A *tile* is one key number in a box. It also has a *phrase*, which stands for it where the result is a single line, and
+a *tone*: ``good``, ``warn`` or ``bad``, or ``plain`` if the number is no verdict.
+
+An *outage* is one period of write downtime. Writes that are merely very slow leave an outage between each two
+acknowledgements, and `downtime_events` groups such a row of outages into one *event*.
+
+The *probe* is the monitoring's own small writes. They are read back like the load's writes, as are the warm-up's writes
+and the seeded keys, but none of these count as the run's requests.
+"""
 
 from __future__ import annotations
 
@@ -120,7 +130,8 @@ def drill_tiles(drill: DrillResult) -> list[Tile]:
 
 
 def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase | None = None) -> Tile:
-    """Without a ``phrase``, the tile gets the usual one for its tone. A plain tile has measured nothing."""
+    """Build the tile of write downtime. Without a ``phrase``, it gets the usual one for its tone. A plain tile gets
+    none, since there was nothing to measure."""
     if phrase is None and tone == "good":
         phrase = Phrase(Topic.DOWNTIME, "no write downtime")
     elif phrase is None and tone != "plain":
@@ -129,12 +140,15 @@ def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase 
 
 
 def _outages_tile(outages: Sequence[Outage], *, is_lower_bound: bool) -> Tile:
+    """Show the longest outage. The phrase counts events, whereas the tile's detail counts single outages."""
     longest = max(outages, key=lambda outage: outage.seconds)
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=is_lower_bound)
     event_count = len(downtime_events(outages))
 
     remarks = [f"longest of {event_count}"] if event_count > 1 else []
-    remarks += filter(None, [cause_in_place_of_advice(outages) or _unusual_reason_text(longest)])
+    # the longest outage's cause, if one was found that is not a fault, an election or mere overload
+    diagnosed_cause = cause_in_place_of_advice(outages)
+    remarks += filter(None, [diagnosed_cause or _unusual_reason_text(longest)])
     text = f"{format_number(number)} write downtime{in_brackets('; '.join(remarks))}"
     short = f"{format_number(number, with_margin=False)} write downtime"
     if event_count > 1:
@@ -157,7 +171,8 @@ def _unusual_reason_text(outage: Outage) -> str:
 
 
 def _no_outage_tile(results: Sequence[ScenarioResult]) -> Tile:
-    """Return "none" only if the check passed: a run without writes has no value."""
+    """Build the tile for runs without an outage. It says "none" only if the downtime check passed, because a run that
+    was not observed, or that did not write, could not have seen one."""
     if any(map(lower_bounds.of_downtime, results)):
         return _downtime_tile(NOT_MEASURED, "warn", "not observed")
     finding = next((finding for finding in findings_of(*results) if finding.check == DOWNTIME), None)
@@ -168,40 +183,46 @@ def _no_outage_tile(results: Sequence[ScenarioResult]) -> Tile:
 
 
 def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
+    """Return whether the load may have written. A user's locustfile always may have."""
     for result in results:
         outcome = result.outcome
-        if outcome.writes_ok or outcome.named or any(node.writes for node in outcome.by_node):
+        ran_locustfile = bool(outcome.named)
+        if outcome.writes_ok or ran_locustfile or any(node.writes for node in outcome.by_node):
             return True
     return False
 
 
 def _drill_downtime_tile(drill: DrillResult, outages: Sequence[Outage]) -> Tile:
     """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
-    gaps = measured_downtimes(drill.rounds)
+    round_downtimes = measured_downtimes(drill.rounds)
     failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"
-    shown = _total_of(gaps) if drill.is_rolling_restart else max(gaps, default=NO_DOWNTIME)
+    shown = _total_of(round_downtimes) if drill.is_rolling_restart else max(round_downtimes, default=NO_DOWNTIME)
     unfinished = any(map(lower_bounds.of_downtime, runs_in(drill)))
     if any(outage.seconds - outage.uncertainty_s > shown.seconds + shown.margin for outage in outages):
         return replace(_outages_tile(outages, is_lower_bound=unfinished), tone=tone)
     if shown.seconds:
-        return _rounds_tile(drill, gaps, duration(shown.seconds, shown.margin, unfinished=unfinished), tone)
-    if failed or unfinished or not 0 < len(gaps) == len(drill.rounds):
+        return _rounds_tile(drill, round_downtimes, duration(shown.seconds, shown.margin, unfinished=unfinished), tone)
+    were_all_rounds_checked = 0 < len(round_downtimes) == len(drill.rounds)
+    if failed or unfinished or not were_all_rounds_checked:
         return _downtime_tile(NOT_MEASURED, tone)
     return _downtime_tile(duration(0.0), "good")
 
 
-def _total_of(gaps: Sequence[MeasuredDowntime]) -> MeasuredDowntime:
-    return MeasuredDowntime(sum(gap.seconds for gap in gaps), sum(gap.margin for gap in gaps))
+def _total_of(downtimes: Sequence[MeasuredDowntime]) -> MeasuredDowntime:
+    seconds = sum(downtime.seconds for downtime in downtimes)
+    margin = sum(downtime.margin for downtime in downtimes)
+    return MeasuredDowntime(seconds, margin)
 
 
-def _rounds_tile(drill: DrillResult, gaps: Sequence[MeasuredDowntime], number: Number, tone: Tone) -> Tile:
+def _rounds_tile(drill: DrillResult, downtimes: Sequence[MeasuredDowntime], number: Number, tone: Tone) -> Tile:
     if drill.is_rolling_restart:
         detail = "in total"
         words = "total write downtime"
-    elif len(gaps) > 1:
-        detail = f"max of {len(gaps):,}"
-        words = f"write downtime median {format_number(duration(median(gap.seconds for gap in gaps)))}, max"
+    elif len(downtimes) > 1:
+        detail = f"max of {len(downtimes):,}"
+        median_s = median(downtime.seconds for downtime in downtimes)
+        words = f"write downtime median {format_number(duration(median_s))}, max"
     else:
         detail = "1 round"
         words = "write downtime"
@@ -234,8 +255,14 @@ def _failed_tile(failures: int, requests: int) -> Tile:
 
 
 def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile:
-    """Return the lost writes of the verification ``v``. The total is that of the load's writes, unless some were
-    lost: those may be any that were read back, also the probe's and seeded ones."""
+    """Build the tile of lost writes from ``v``, the result of reading the writes back.
+
+    Usually the total is that of the measured load's writes, so that it agrees with the run's other numbers. But a lost
+    write may also be one of the probe, the warm-up or the seeded keys. So if any was lost, the total includes those.
+
+    Examples: ``0 of 1,005 acknowledged writes lost``, ``2 lost of 1,005 acknowledged writes and 113 probe writes``.
+    """
+    # Nothing was to be read back: verification was off (not ``asked``), or there were no writes and no seeded keys.
     if v is None or not ((v.asked and v.acknowledged) or v.seeded or v.failed or v.inconclusive):
         why = "not verified" if _sent_writes(results) else "no writes"
         return Tile("Writes lost", "lost", NOT_MEASURED, details=(why,))
@@ -254,6 +281,7 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
         total = "no load writes"
         text = f"{lost} lost of {acknowledged_text(v, results)}" if beside_load else f"{lost} lost"
 
+    # An incomplete read-back that found nothing proves nothing. A violation counts, however little was read.
     if not (v.conclusive or v.failed):
         among = f", of {counted(of_load, 'acknowledged write')}" if of_load else ""
         phrase = Phrase(Topic.OTHER, f"lost writes not measured{among}", "writes not checked")
@@ -266,18 +294,21 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
 
 
 def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
-    """Return the acknowledged writes of the measured load, and by kind those that no other number of the run counts."""
+    """Return the number of the measured load's acknowledged writes, and the counts of the other writes by kind."""
     in_warmup = sum(map(_warmup_writes, results))
     beside_load = {"probe": v.by_probe, "warm-up": in_warmup, "seeded": v.seeded}
     return v.acknowledged - v.by_probe - in_warmup, {kind: count for kind, count in beside_load.items() if count}
 
 
 def _warmup_writes(result: ScenarioResult) -> int:
-    """Return the load's acknowledged writes that its results leave out."""
+    """Estimate the warm-up's acknowledged writes: the load's writes that verification counts and the results don't.
+
+    With repeats, ``outcome`` has only the last one's writes. For the earlier repeats we subtract all successes, reads
+    included, so the estimate is too low for a load that both reads and writes.
+    """
     if not result.warmup_s or result.verification is None:
         return 0
     of_load = result.verification.acknowledged - result.verification.by_probe
-    # of repeats, only the last has its writes apart from its reads
     of_earlier_repeats = sum(run.requests - run.failures for run in result.repeats[:-1])
     return max(0, of_load - result.outcome.writes_ok - of_earlier_repeats)
 

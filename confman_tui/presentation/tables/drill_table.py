@@ -1,4 +1,14 @@
-"""Formats the results of a drill (repeated faults under load) as tables: one of its rounds, one of node recoveries."""
+"""Formats the results of a drill (repeated faults under load) as tables: one of its rounds, one of node recoveries.
+
+A `DrillRound` is one fault, any election that follows, and the node's recovery. Of its fields:
+
+- ``judged`` says whether the round could be checked; if not, it is inconclusive;
+- ``rolling`` says whether it is part of a rolling restart;
+- ``back`` has the steps of the node's recovery, ``return_s`` its duration, and ``no_return`` why it did not happen;
+- ``votes_s`` is the time until the node was a voter again.
+
+An election that is ``stalled`` elected nobody: the old leader was lost for a while, and then carried on.
+"""
 
 from __future__ import annotations
 
@@ -86,8 +96,11 @@ def _notes_on_columns(rounds: Sequence[DrillRound]) -> Iterator[str]:
 
 
 def _needs_margin(round_: DrillRound) -> bool:
-    """Return whether the round's downtime is imprecise, or would seem to end before its election does. It is the
-    midpoint of two bounds, whereas the phases end at observed events."""
+    """Return whether the round's downtime must be shown with its ±.
+
+    That is so if it is imprecise, or if it would otherwise seem to end before the election was won. The latter can
+    happen because a downtime is the midpoint between two bounds, whereas an election's times are observed events.
+    """
     downtime = round_downtime(round_)
     if downtime.is_imprecise:
         return True
@@ -240,17 +253,19 @@ def _role_text(round_: DrillRound) -> str:
         return UNKNOWN_TEXT
     if round_.was_leader:
         return "leader"
+    # a member that recovered without becoming a voter is a learner
     return "learner" if round_.return_s is not None and round_.votes_s is None else "follower"
 
 
 def faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: bool = False) -> str:
+    """Name the node that got the fault. A power cut hits all nodes, but the recovery that is timed is that of one."""
     if round_.fault and round_.fault.power_cut and not recovering:
         return "all"
     return name_of(round_.fault.node) if round_.fault else UNKNOWN_TEXT
 
 
 def with_named_reasons(round_: DrillRound, name_of: NodeNames) -> DrillRound:
-    """Return the round for display: its reasons are saved as texts, with addresses."""
+    """Return the round with the nodes' names in place of the addresses that its saved texts contain."""
     reason = name_of.in_quoted_text(round_.reason)
     return replace(round_, reason=reason, no_return=name_of.in_quoted_text(round_.no_return))
 
@@ -324,6 +339,7 @@ def _recovery_row(round_: DrillRound, name_of: NodeNames) -> tuple[str, ...]:
 
 
 def _dip_text(recovery: NodeRecovery | None) -> str:
+    """Say to what share of its earlier rate the write throughput fell during the recovery, and for how long."""
     if recovery is None or recovery.dip_s is None:
         return UNKNOWN_TEXT
     if not recovery.dip_s:
