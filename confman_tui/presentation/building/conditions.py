@@ -1,4 +1,8 @@
-"""Describes how a saved run was measured: its cluster, settings and machine, and the caveats that follow from them."""
+"""Describes how a saved run was measured: its cluster, settings and machine, and the caveats that follow from them.
+
+Most of that is read from the run's saved JSON, which may hold any type anywhere, so each value is checked. A table
+drops each row whose value is false, which makes ``(name, condition and text)`` an optional row.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +31,9 @@ def section_of(document: Mapping[str, Any], name: str) -> Mapping[str, Any]:
 
 def node_urls(data: RunData) -> list[str]:
     nodes = section_of(data.environment, "cluster").get("nodes")
-    urls = [node for node in nodes if isinstance(node, str)] if isinstance(nodes, list | tuple) else []
+    urls = []
+    if isinstance(nodes, list | tuple):
+        urls = [node for node in nodes if isinstance(node, str)]
     if not urls and data.result is not None:
         urls = [node.node for node in data.result.outcome.by_node]
     return [one_line(node, 120) for node in urls[:9]]
@@ -59,7 +65,6 @@ def setup_tables(data: RunData) -> list[Table]:
 
 
 def _settings_table(data: RunData) -> Table:
-    """A saved file may hold any type anywhere, so each value is checked. The table drops rows without a value."""
     settings = section_of(data.environment, "settings")
     cluster = section_of(data.environment, "cluster")
     names = NodeNames(data.result.node_names) if data.result is not None else data.run_timeline.node_names
@@ -109,12 +114,17 @@ def _monitoring_rows(data: RunData) -> Iterator[NameValueRow]:
 
 
 def _name_and_address(node: str, names: NodeNames) -> str:
-    return node_display_name(node) if ":" in names(node) else f"{names(node)} at {node_display_name(node)}"
+    name = names(node)
+    address = node_display_name(node)
+    is_named_by_address = ":" in name
+    return address if is_named_by_address else f"{name} at {address}"
 
 
 def _members_text(members: object) -> str:
+    if not isinstance(members, list):
+        return ""
     texts = []
-    for member in members if isinstance(members, list) else ():
+    for member in members:
         if isinstance(member, Mapping):
             role = "voter" if member.get("voter") else "learner"
             doubt = "" if member.get("endpoint") else ", not observed"
@@ -142,17 +152,17 @@ def _machine_table(data: RunData) -> Table:
 
 def caveats_of(data: RunData) -> list[str]:
     result = data.result
-    found: list[str] = []
+    caveats: list[str] = []
     nodes = node_urls(data)
     settings = section_of(data.environment, "settings")
     is_demo = settings.get("demo") is True and not settings.get("launch")
     if is_demo and data.system == _CONFMAN and (result is None or result.fsync is not None):
-        found.append("the demo cluster shows how elections behave, not how fast Confman is")
+        caveats.append("the demo cluster shows how elections behave, not how fast Confman is")
     if nodes and data.kind is not RunKind.WATCH and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
-        found.append("nodes and load shared one machine: they competed for CPU")
+        caveats.append("nodes and load shared one machine: they competed for CPU")
     if result is not None and len(result.repeats) < 2:
-        found.append("a single run does not show run-to-run variance: use --repeat 5")
-    return found
+        caveats.append("a single run does not show run-to-run variance: use --repeat 5")
+    return caveats
 
 
 def _hostname(node: str) -> str:

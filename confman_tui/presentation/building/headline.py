@@ -1,4 +1,15 @@
-"""Builds the `Headline` of scenarios, a drill or a series: its verdict, what ran, and its tiles."""
+"""Builds the `Headline` of scenarios, a drill or a series: its verdict, what ran, and its tiles.
+
+A headline offers the same result in several lengths, and each renderer takes what it has room for:
+
+- the *badge*: the verdict, with its glyph and main reason;
+- the *subject* or the *answers*: what follows the badge in a page's first line;
+- the *tiles*: the main numbers. In a summary without tiles, a tile is stated as a *fact* unless the table has it;
+- the *phrases*: all of that in words, each with a topic that says how soon a narrow line drops it;
+- the *circumstances*: what else belongs beside the numbers, such as the elections.
+
+The tiles of *speed* are throughput and latency. Those of *impact* are downtime, stall, failed requests and lost writes.
+"""
 
 from __future__ import annotations
 
@@ -87,7 +98,8 @@ def scenarios_headline(
     time_tiles: list[Tile] = []
     times: list[str] = []
     if len(results) == 1:
-        if (time := time_tile(results[0])) is not None:
+        time = time_tile(results[0])
+        if time is not None:
             time_tiles.append(time)
         badge = badge_of(verdict, impact)
         counts = list(_operation_counts(results[0]))
@@ -145,7 +157,8 @@ def _blamed_text(verdict: Verdict, results: Sequence[ScenarioResult], labels: Se
 
 
 def _repeat_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
-    if (runs := max(len(result.repeats) for result in results)) > 1:
+    runs = max(len(result.repeats) for result in results)
+    if runs > 1:
         yield Phrase(Topic.OTHER, f"medians of {runs} runs")
 
 
@@ -157,7 +170,10 @@ def _changed_load_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]
 
 def _speed_answers(speed: Sequence[Tile], result: ScenarioResult) -> list[str]:
     throughput, latency = speed
-    return [*_texts_of(_phrases_of([throughput])), p50_text(result), *_texts_of(_phrases_of([latency]))]
+    answers = _texts_of(_phrases_of([throughput]))
+    answers.append(p50_text(result))
+    answers += _texts_of(_phrases_of([latency]))
+    return answers
 
 
 def suite_answers(speed: Sequence[Tile]) -> list[str]:
@@ -272,6 +288,7 @@ def _phrases_of(tiles: Sequence[Tile]) -> list[Phrase]:
 
 
 def _with_topic(topic: Topic, phrases: Sequence[Phrase], in_place_of: Sequence[Topic]) -> list[Phrase]:
+    """Move the phrases of the topics ``in_place_of`` to ``topic``, and so change how soon they are dropped."""
     return [phrase._replace(topic=topic) if phrase.topic in in_place_of else phrase for phrase in phrases]
 
 
@@ -303,7 +320,8 @@ def _election_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
 def _election_cause_text(election: Election) -> str:
     fault = election.fault
     if fault is not None:
-        return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
+        by_whom = _FAULT_SOURCE_TEXTS.get(fault.by, f"by {fault.by}")
+        return f"{PAST_TENSE[fault.kind]} {by_whom}"
     return election.cause_label
 
 
@@ -319,4 +337,5 @@ def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[P
             continue
         is_said_elsewhere = is_main_reason or finding.check in (DURABILITY, *consequences)
         if finding.exit_code and finding.brief and not is_said_elsewhere:
-            yield Phrase(Topic.LOST_WRITES if finding.check == COUNTERS else Topic.OTHER, label_of(finding.brief))
+            topic = Topic.LOST_WRITES if finding.check == COUNTERS else Topic.OTHER
+            yield Phrase(topic, label_of(finding.brief))

@@ -1,5 +1,14 @@
-"""Builds a result's warnings, notes and passed checks. Every reason of the verdict is a warning, or is named in that of
-its cause, and nothing else is. So a new check or reason needs no change here."""
+"""Builds a result's *remarks*: the warnings, notes and passed checks below its numbers.
+
+A check yields a `Finding`. The findings that count for the verdict are its *reasons*, and one reason may be the *cause*
+of others. They become remarks in two steps:
+
+1. `remarks_of` makes a warning of each reason, except that a consequence is only named in its cause's warning. Any
+   other finding becomes a note or a passed check. So a new check or reason needs no change here.
+2. `remark_fields` merges what several runs have in common, and sorts the remarks into the fields of a page.
+
+On a page, "warnings" also include failures and inconclusive checks. A remark's ``where`` names the runs that it is of.
+"""
 
 from __future__ import annotations
 
@@ -57,10 +66,12 @@ def remarks_of(
         _reason_remark(reason, consequences, context, with_part=with_parts)
         for reason, consequences in _causes_with_consequences(reasons)
     ]
-    reported = {reason.finding.check for reason in reasons}
+    checks_with_warning = {reason.finding.check for reason in reasons}
     for finding in findings:
         shown = shown_finding(finding, context.results, context.names)
-        if not finding.check or not shown.summary or finding.check in (*reported, STALL):
+        if not finding.check or not shown.summary:
+            continue
+        if finding.check in checks_with_warning or finding.check == STALL:  # a stall has a tile
             continue
         status: Status = "passed" if shown.status is FindingStatus.PASSED else "note"
         remarks.append(_finding_remark(shown, status))
@@ -77,7 +88,7 @@ def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
     by_cause: dict[tuple[str, Status, str], list[Remark]] = {}
     for remark in _with_each_warning_once(list(remarks)):
         by_cause.setdefault((remark.check, remark.status, remark.cause), []).append(remark)
-    merged = [replace(alike[0], where=_places_text(alike)) for alike in by_cause.values()]
+    merged = [replace(equal_remarks[0], where=_places_text(equal_remarks)) for equal_remarks in by_cause.values()]
     merged.sort(key=lambda remark: _severity_rank(remark.status))
     return {
         "warnings": tuple(remark for remark in merged if remark.status not in ("note", "passed")),
@@ -92,15 +103,16 @@ def _severity_rank(status: Status) -> int:
 
 
 def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
-    """Merge the remarks of several runs that have the same label, if one is a warning. Failures have no label."""
+    """Merge the remarks of several runs that have the same label, if one of them is a warning. The merged warning takes
+    the place of the first. Failures have no label, so they are never merged here."""
     for remark in remarks:
         if not (remark.label and remark.where):
             yield remark
             continue
-        alike = [other for other in remarks if other.label == remark.label and other.where]
-        warnings = [other for other in alike if other.status == "warning"]
-        notes = [other for other in alike if other.status == "note"]
-        places = {other.where for other in alike}
+        same_label = [other for other in remarks if other.label == remark.label and other.where]
+        warnings = [other for other in same_label if other.status == "warning"]
+        notes = [other for other in same_label if other.status == "note"]
+        places = {other.where for other in same_label}
         if not warnings or len(places) == 1:
             yield remark
         elif remark is warnings[0]:
@@ -108,37 +120,45 @@ def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
 
 
 def _shared_warning(warnings: Sequence[Remark], notes: Sequence[Remark]) -> Remark:
-    """Return one warning for several runs. If their numbers differ, those become its evidence."""
+    """Return one warning for several runs. If their texts differ, it has only their label, and each run's own text
+    becomes a line of its evidence."""
     shared = warnings[0]
     if any(warning.cause != shared.cause for warning in warnings):
         lines: list[str] = []
         for warning in warnings:
-            lines += [f"{warning.where}: {warning.cause.removeprefix(f'{shared.label}: ')}", *warning.evidence.notes]
+            own_text = warning.cause.removeprefix(f"{shared.label}: ")
+            lines.append(f"{warning.where}: {own_text}")
+            lines += warning.evidence.notes
         shared = replace(
             shared, cause=shared.label, check="", short_cause="", evidence=Evidence(tuple(lines)), example=NO_TABLE
         )
     if notes:
         also = f"also, without a warning, in {_places_text(notes)}"
         shared = replace(shared, evidence=replace(shared.evidence, notes=(*shared.evidence.notes, also)))
-    return replace(
-        shared,
-        where=_places_text(warnings),
-        advice="; ".join(dict.fromkeys(warning.advice for warning in warnings if warning.advice)),
-        consequences=tuple(dict.fromkeys(text for warning in warnings for text in warning.consequences)),
-    )
+
+    advice = _distinct(warning.advice for warning in warnings if warning.advice)
+    consequences: list[str] = []
+    for warning in warnings:
+        consequences += warning.consequences
+    return replace(shared, where=_places_text(warnings), advice="; ".join(advice), consequences=_distinct(consequences))
+
+
+def _distinct(texts: Iterable[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(texts))
 
 
 def _places_text(remarks: Iterable[Remark]) -> str:
-    return ", ".join(dict.fromkeys(remark.where for remark in remarks if remark.where))
+    return ", ".join(_distinct(remark.where for remark in remarks if remark.where))
 
 
 def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
     """Return one run's warnings and notes for a page of several runs."""
-    return [
-        replace(remark, where=f"{label}, {remark.where}" if remark.where else label)
-        for remark in remarks
-        if remark.status != "passed"
-    ]
+    labelled = []
+    for remark in remarks:
+        if remark.status != "passed":
+            where = f"{label}, {remark.where}" if remark.where else label
+            labelled.append(replace(remark, where=where))
+    return labelled
 
 
 def _causes_with_consequences(reasons: Sequence[VerdictReason]) -> Iterator[tuple[VerdictReason, list[VerdictReason]]]:
@@ -146,12 +166,16 @@ def _causes_with_consequences(reasons: Sequence[VerdictReason]) -> Iterator[tupl
     by_identity = {(reason.part, reason.finding.identity): reason for reason in reasons}
 
     def first_cause(reason: VerdictReason) -> VerdictReason:
-        cause = None if reason.cause is None else by_identity.get((reason.part, reason.cause.identity))
+        """Follow the chain of causes, for as long as they are among the reasons."""
+        if reason.cause is None:
+            return reason
+        cause = by_identity.get((reason.part, reason.cause.identity))
         return reason if cause is None else first_cause(cause)
 
     for reason in reasons:
         if first_cause(reason) is reason:
-            yield reason, [other for other in reasons if other is not reason and first_cause(other) is reason]
+            consequences = [other for other in reasons if other is not reason and first_cause(other) is reason]
+            yield reason, consequences
 
 
 def _status_of(exit_code: int) -> Status:
@@ -187,8 +211,10 @@ def _brief_evidence_lines(finding: Finding) -> int:
 def _reason_remark(
     reason: VerdictReason, consequences: Sequence[VerdictReason], context: RemarkContext, *, with_part: bool
 ) -> Remark:
+    """Return the remark on a reason, which is as severe as the worst of it and its consequences."""
     finding = reason.finding
-    status = min((_status_of(counted.code) for counted in (reason, *consequences)), key=_severity_rank)
+    statuses = [_status_of(related.code) for related in (reason, *consequences)]
+    status = min(statuses, key=_severity_rank)
     runs = [run for run in context.runs if run.run_id == reason.run_id] or context.runs
     remark = _finding_remark(shown_finding(finding, context.results, context.names), status, runs)
 
@@ -196,7 +222,7 @@ def _reason_remark(
     if reason.repeats:
         places.append(f"run {name_list(map(str, reason.repeats))}")
     labels = [label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences]
-    remark = replace(remark, where=", ".join(places), consequences=tuple(dict.fromkeys(labels)))
+    remark = replace(remark, where=", ".join(places), consequences=_distinct(labels))
 
     if status != "warning":
         return remark
@@ -206,8 +232,11 @@ def _reason_remark(
 
 def _warning_label(finding: Finding, names: NodeNames) -> str:
     """Return the finding's label, with the nodes or the threshold that it is about."""
-    subjects = set(map(names, finding.nodes)) or {statement.subject for statement in finding.statements}
-    return finding_label(finding) + in_brackets(", ".join(sorted(filter(None, subjects))))
+    subjects = {names(node) for node in finding.nodes}
+    if not subjects:
+        subjects = {statement.subject for statement in finding.statements}
+    subjects_text = ", ".join(sorted(subject for subject in subjects if subject))
+    return finding_label(finding) + in_brackets(subjects_text)
 
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
@@ -219,7 +248,9 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
         "not verified": result_notes.unverified_writes_note(run),
         "never sent": result_notes.unsent_requests_note(run),
     }
-    yield from (Remark(kind, "note", text) for kind, text in qualifiers.items() if text)
+    for kind, text in qualifiers.items():
+        if text:
+            yield Remark(kind, "note", text)
 
     faulted_nodes = {fault.node for fault in run.faults}
     unexplained = [availability for availability in run.availability if availability.node not in faulted_nodes]

@@ -61,7 +61,8 @@ def _throughput_tile(result: ScenarioResult) -> Tile:
     if not any(run.requests for run in repetitions_of(result)):
         return Tile("Requests", "throughput", NOT_MEASURED, details=("no requests",))
     counts = {"reads": result.outcome.reads_ok, "writes": result.outcome.writes_ok}
-    title = " and ".join(kind for kind, count in counts.items() if count).capitalize() or "Requests"
+    succeeded_kinds = [kind for kind, count in counts.items() if count]
+    title = " and ".join(succeeded_kinds).capitalize() or "Requests"
     number = Number(median_of(result, "rps") or 0.0, "req/s")
     details = []
     if result.users:
@@ -94,7 +95,8 @@ def capacity_tile(found: Capacity) -> Tile:
     number = Number(found.rps, found.unit, certainty, counts=f"at {found.objective}")
     if found.is_unreliable:
         return Tile("Capacity", "capacity", number, "warn", ("unreliable",), phrase)
-    return Tile("Capacity", "capacity", number, "plain", () if found.confirmed else ("not confirmed",), phrase)
+    details = () if found.confirmed else ("not confirmed",)
+    return Tile("Capacity", "capacity", number, "plain", details, phrase)
 
 
 def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
@@ -263,7 +265,7 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
     Examples: ``0 of 1,005 acknowledged writes lost``, ``2 lost of 1,005 acknowledged writes and 113 probe writes``.
     """
     # Nothing was to be read back: verification was off (not ``asked``), or there were no writes and no seeded keys.
-    if v is None or not ((v.asked and v.acknowledged) or v.seeded or v.failed or v.inconclusive):
+    if v is None or not _has_anything_to_report(v):
         why = "not verified" if _sent_writes(results) else "no writes"
         return Tile("Writes lost", "lost", NOT_MEASURED, details=(why,))
 
@@ -293,11 +295,17 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
     return Tile("Writes lost", "lost", replace(number, counts=total), "bad" if v.failed else "good", others, phrase)
 
 
+def _has_anything_to_report(verification: Verification) -> bool:
+    had_keys_to_read = (verification.asked and verification.acknowledged) or verification.seeded
+    return bool(had_keys_to_read or verification.failed or verification.inconclusive)
+
+
 def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
     """Return the number of the measured load's acknowledged writes, and the counts of the other writes by kind."""
     in_warmup = sum(map(_warmup_writes, results))
     beside_load = {"probe": v.by_probe, "warm-up": in_warmup, "seeded": v.seeded}
-    return v.acknowledged - v.by_probe - in_warmup, {kind: count for kind, count in beside_load.items() if count}
+    of_load = v.acknowledged - v.by_probe - in_warmup
+    return of_load, {kind: count for kind, count in beside_load.items() if count}
 
 
 def _warmup_writes(result: ScenarioResult) -> int:

@@ -1,4 +1,8 @@
-"""Lays pages out as escaped Markdown without charts, for a CI job summary such as GitHub's. Details are folded."""
+"""Lays pages out as escaped Markdown without charts, for a CI job summary such as GitHub's.
+
+Each page becomes a summary, and details that are folded away in a ``<details>`` element. Both are lists of *blocks*,
+such as a paragraph or a table, which `_joined` puts an empty line between. An empty block is left out.
+"""
 
 from __future__ import annotations
 
@@ -29,6 +33,7 @@ _SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±×≥µ·→–…✓✔✖◀-")
 """Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
 _PLAIN_COMMAND = re.compile(r"(`[\w ,.:/='-]+`)")
 _REST_IN = "--format html"
+"""Where the reader finds what was cut off here."""
 
 
 def render_markdown(pages: Sequence[ResultPage]) -> str:
@@ -43,8 +48,9 @@ def render_markdown(pages: Sequence[ResultPage]) -> str:
             return text
     # the details of one run must not displace the warnings of another
     text = _joined(_summary(page, _MAX_TABLE_ROWS_TO_TRY[-1]) for page in pages) + "\n"
-    cut = text.encode()[:MAX_BYTES].decode(errors="ignore").rpartition("\n")[0]
-    return f"{cut}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
+    fitting_text = text.encode()[:MAX_BYTES].decode(errors="ignore")
+    whole_lines, _, _ = fitting_text.rpartition("\n")
+    return f"{whole_lines}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
 
 
 def render_verdict_and_table(badge: Badge, table: Table) -> str:
@@ -78,7 +84,7 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
     blocks += map(escape_markdown, page.intro)
 
     if head.tiles:
-        blocks.append("\n".join(["| | | |", "|---|--:|---|", *map(_tile_row, head.tiles)]))
+        blocks.append(_tiles_table(head.tiles))
     blocks.append(escape_markdown(SEPARATOR.join(head.circumstances)))
     blocks += [_section(section.beside_tiles(), max_rows) for section in page.main_sections]
     blocks.append(_remarks((*page.warnings, *page.notes), max_rows))
@@ -91,12 +97,13 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
 
 
 def _folded_details(page: ResultPage, max_rows: int) -> str:
-    proven = [remark for remark in (*page.warnings, *page.main_notes) if remark.has_folded_proof]
-    repeating_tiles = [section for section in page.main_sections if section.below_tiles is NO_TABLE]
+    """Render what the summary has left out: the proofs of its remarks, the other remarks, and the other tables."""
+    with_proof = [remark for remark in (*page.warnings, *page.main_notes) if remark.has_folded_proof]
+    tables_left_out_for_tiles = [section for section in page.main_sections if section.below_tiles is NO_TABLE]
     further = [section for section in page.further_sections if not _is_in_summary(section)]
 
-    blocks = [_remarks((*proven, *page.lesser_notes, *page.passed_checks), max_rows)]
-    blocks += [_section(section, max_rows) for section in (page.events, *repeating_tiles, *further)]
+    blocks = [_remarks((*with_proof, *page.lesser_notes, *page.passed_checks), max_rows)]
+    blocks += [_section(section, max_rows) for section in (page.events, *tables_left_out_for_tiles, *further)]
     if page.caveats:
         blocks.append("\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]))
     details = _joined(blocks)
@@ -110,23 +117,28 @@ def _repeat_block(title: str, commands: Sequence[str]) -> str:
 
 
 def _other_violation(other: OtherViolation, max_rows: int) -> str:
-    return _joined(
-        [
-            f"### {escape_markdown(other.title)}",
-            _remarks(other.remarks, max_rows),
-            escape_markdown(other.repeat_title),
-            *(f"    {command}" for command in other.repeat_commands),
-        ]
-    )
+    blocks = [
+        f"### {escape_markdown(other.title)}",
+        _remarks(other.remarks, max_rows),
+        escape_markdown(other.repeat_title),
+    ]
+    blocks += [f"    {command}" for command in other.repeat_commands]
+    return _joined(blocks)
 
 
-def _tile_row(tile: Tile) -> str:
-    value = escape_markdown(tile.value)
-    details = escape_markdown(" ".join(tile.detail_lines))
-    return f"| {tile.title} | {_EMOJI[tile.tone]}**{value}** | {details} |"
+def _tiles_table(tiles: Sequence[Tile]) -> str:
+    """Render a table without a heading, with each tile's title, value and details in a row."""
+    lines = ["| | | |", "|---|--:|---|"]
+    for tile in tiles:
+        value = escape_markdown(tile.value)
+        details = escape_markdown(" ".join(tile.detail_lines))
+        lines.append(f"| {tile.title} | {_EMOJI[tile.tone]}**{value}** | {details} |")
+    return "\n".join(lines)
 
 
 def _items(texts: Sequence[str], limit: int, indent: str = "") -> list[str]:
+    """Return a list item for each of the first texts. They are passed through a table's notes, so that they are cut
+    off by the same rule and with the same words."""
     table = Table("", (), (), texts).first(limit, _REST_IN)
     return [f"{indent}- {_escape_sentence(text)}" for text in table.shown_notes]
 
@@ -146,11 +158,13 @@ def _remarks(remarks: Iterable[Remark], max_rows: int) -> str:
 def _example(example: Table) -> list[str]:
     if not example:
         return []
-    steps = (" ".join(filter(None, (f"{time}:", mark, text))) for time, mark, text in example.rows)
-    return [
-        f"  - {escape_markdown(example.title)}",
-        *(f"    - {escape_markdown(text)}" for text in (*steps, *example.notes)),
-    ]
+    items = []
+    for time, mark, text in example.rows:
+        items.append(" ".join(word for word in (f"{time}:", mark, text) if word))
+    items += example.notes
+    lines = [f"  - {escape_markdown(example.title)}"]
+    lines += [f"    - {escape_markdown(item)}" for item in items]
+    return lines
 
 
 def _section(section: Section, max_rows: int) -> str:
@@ -172,6 +186,7 @@ def _grid(table: Table) -> str:
     for row, tone in zip(rows, table.tones, strict=False):
         if tone in ("good", "bad"):
             row[-1] = f"**{row[-1]}**"
+    # the first columns hold text, and the others numbers, which are aligned to the right
     alignments = ["---" if column < table.texts else "--:" for column in range(len(heading))]
 
     lines = [f"| {' | '.join(map(escape_markdown, heading))} |", f"|{'|'.join(alignments)}|"]
@@ -181,18 +196,19 @@ def _grid(table: Table) -> str:
 
 def _escape_sentence(text: str) -> str:
     """Escape a text, except for its plain commands in backticks, which become code."""
-    parts = _PLAIN_COMMAND.split(text)
+    parts = _PLAIN_COMMAND.split(text)  # text, command, text, and so on
     parts[::2] = map(escape_markdown, parts[::2])
     return "".join(parts)
 
 
 def escape_markdown(text: str) -> str:
     """Escape text for Markdown: each character that could be markup becomes a character reference (CommonMark, 2.5)."""
-    found = _escape_within_line(text)
-    # these make lists and headings at the beginning of a line
-    return f"&#{ord(found[0])};{found[1:]}" if found[:1] in ("-", "+", "=") else found
+    escaped = _escape_within_line(text)
+    if escaped.startswith(("-", "+", "=")):  # these make lists and headings at the beginning of a line
+        return f"&#{ord(escaped[0])};{escaped[1:]}"
+    return escaped
 
 
 def _escape_within_line(text: str) -> str:
-    found = "".join(c if c.isalnum() or c in _SAFE_CHARACTERS else f"&#{ord(c)};" for c in text)
-    return found.replace("://", "&#58;//").replace("www.", "www&#46;")
+    escaped = "".join(char if char.isalnum() or char in _SAFE_CHARACTERS else f"&#{ord(char)};" for char in text)
+    return escaped.replace("://", "&#58;//").replace("www.", "www&#46;")

@@ -1,4 +1,8 @@
-"""Lays a page out as text: for a terminal or a pipe with its table, and for the TUI's dialogs also with tiles."""
+"""Lays a page out as text: for a terminal or a pipe with its table, and for the TUI's dialogs also with tiles.
+
+Everything here returns `StyledLine`s: lists of (text, style). A *tile* is one main number with its name and details,
+drawn in a column behind an edge. Where there are no tiles, the same numbers are in the table, or in a line of *facts*.
+"""
 
 from __future__ import annotations
 
@@ -80,8 +84,8 @@ def number_groups(head: Headline, sections: Sequence[Section], width: int) -> li
     if not sections:
         return [fact_lines(head, width)]
     groups = [_main_section_lines(section, width) for section in sections]
-    alike = sum(section.table.heading == sections[0].table.heading for section in sections)
-    groups[alike - 1] += fact_lines(head, width)
+    tables_like_first = sum(section.table.heading == sections[0].table.heading for section in sections)
+    groups[tables_like_first - 1] += fact_lines(head, width)
     return groups
 
 
@@ -107,7 +111,10 @@ def paragraph(text: str, width: int, style: Style = "plain", first: str = "", ha
 def _paragraphs(
     texts: Iterable[str], width: int, style: Style = "plain", first: str = "", hang: str = ""
 ) -> list[StyledLine]:
-    return [line for text in texts for line in paragraph(text, width, style, first, hang)]
+    lines: list[StyledLine] = []
+    for text in texts:
+        lines += paragraph(text, width, style, first, hang)
+    return lines
 
 
 def head_lines(head: Headline, width: int) -> list[StyledLine]:
@@ -164,26 +171,34 @@ def _tile_texts(tile: Tile) -> list[str]:
 
 def _tile_rows(tiles: Sequence[Tile], width: int) -> list[tuple[Sequence[Tile], list[int]]]:
     """Return the tiles of each row, with the columns' widths: one row if they fit, or else as few as possible."""
-    needed = [len(_EDGE) + max(map(cell_width, _tile_texts(tile))) + 1 for tile in tiles]
-    for rows in range(1, len(tiles) + 1):
-        across = ceil(len(tiles) / rows)
-        widths = [max(needed[column::across]) for column in range(across)]
-        if sum(widths) - 1 <= width or across == 1:
-            spare = max(0, width - sum(widths)) // across
-            widths = [max(size, min(size + spare, _TILE_WIDTH)) for size in widths]
-            return [(tiles[first : first + across], widths) for first in range(0, len(tiles), across)]
+    tile_widths = [_width_of_tile(tile) for tile in tiles]
+    for row_count in range(1, len(tiles) + 1):
+        per_row = ceil(len(tiles) / row_count)
+        column_widths = [max(tile_widths[column::per_row]) for column in range(per_row)]
+        fits = sum(column_widths) - 1 <= width  # the last tile needs no gap after it
+        if fits or per_row == 1:
+            # Narrow columns grow into the spare room, up to the usual width.
+            spare_per_column = max(0, width - sum(column_widths)) // per_row
+            column_widths = [max(needed, min(needed + spare_per_column, _TILE_WIDTH)) for needed in column_widths]
+            return [(tiles[first : first + per_row], column_widths) for first in range(0, len(tiles), per_row)]
     return []
+
+
+def _width_of_tile(tile: Tile) -> int:
+    """Return the width that a tile needs, with its edge and the gap after it."""
+    return len(_EDGE) + max(cell_width(text) for text in _tile_texts(tile)) + 1
 
 
 def _tile_row(tiles: Sequence[Tile], widths: Sequence[int]) -> Iterator[StyledLine]:
     """Yield the line of the names, that of the values, and those of the details."""
-    for number, texts in enumerate(zip_longest(*map(_tile_texts, tiles), fillvalue="")):
+    texts_by_tile = [_tile_texts(tile) for tile in tiles]
+    for line_number, texts in enumerate(zip_longest(*texts_by_tile, fillvalue="")):
         line: StyledLine = []
         for tile, text, width in zip(tiles, texts, widths, strict=False):
             styles_by_line: dict[int, Style] = {0: "plain", 1: _emphasis_of(tile.tone)}
             cell = text if tile is tiles[-1] else padded(text, width - len(_EDGE))
             line.append((_EDGE, "dim" if tile.tone == "plain" else tile.tone))
-            line.append((cell, styles_by_line.get(number, "dim")))
+            line.append((cell, styles_by_line.get(line_number, "dim")))
         yield line
 
 
@@ -206,9 +221,11 @@ def _statement_lines(remark: Remark, width: int) -> list[StyledLine]:
     if not remark.next_step:
         return lines
     advice = f" {_ADVICE_MARK}{one_line(remark.next_step, 2000)}"
-    if lines and cell_width(lines[-1][0][0] + advice) <= width:
-        lines[-1].append((advice, "dim"))
-        return lines
+    if lines:
+        last_text, _style = lines[-1][0]
+        if cell_width(last_text + advice) <= width:
+            lines[-1].append((advice, "dim"))
+            return lines
     return [*lines, *paragraph(remark.next_step, width, "dim", f"  {_ADVICE_MARK}")]
 
 
@@ -222,9 +239,12 @@ def _example_lines(example: Table, width: int) -> list[StyledLine]:
 
 def repeat_lines(page: ResultPage, width: int) -> list[StyledLine]:
     """Return the commands that repeat the failed runs, unwrapped, so that they can be copied."""
-    commands: list[StyledLine] = [[(command, "plain")] for command in page.repeat_commands]
-    notes = _paragraphs(page.repeat_notes, width, first="  → ", hang="    ")
-    return [*paragraph(page.repeat_title, width, "title"), *commands, *notes] if commands else []
+    if not page.repeat_commands:
+        return []
+    lines = paragraph(page.repeat_title, width, "title")
+    lines += [[(command, "plain")] for command in page.repeat_commands]
+    lines += _paragraphs(page.repeat_notes, width, first="  → ", hang="    ")
+    return lines
 
 
 def other_violation_lines(other: OtherViolation, width: int) -> list[StyledLine]:
@@ -257,13 +277,14 @@ def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool
     for label, bar in zip(labels, evidence.bars, strict=True):
         start = column_of(bar.start)
         drawn = "·" * start + "━" * max(1, column_of(bar.end) - start + 1)
-        if cell_width(label) > label_width:
+        if cell_width(label) > label_width:  # it gets lines of its own, above its bar
             lines += [(line, bar.violation) for line in wrapped(label, width, hang="    ")]
             label = ""
         lines.append((f"{padded(label, label_width)}  {drawn:·<{axis_width}}", bar.violation))
-    low = evidence.time_text(first)
-    high = evidence.time_text(last).rjust(axis_width - len(low) - 1)
-    return [*lines, (f"{'':<{label_width}}  {low} {high}", False)]
+    first_text = evidence.time_text(first)
+    last_text = evidence.time_text(last).rjust(axis_width - len(first_text) - 1)
+    lines.append((f"{'':<{label_width}}  {first_text} {last_text}", False))
+    return lines
 
 
 def section_lines(section: Section, width: int) -> list[StyledLine]:
@@ -305,7 +326,7 @@ def _pair_lines(table: Table, width: int) -> list[StyledLine]:
         if cell_width(name) >= name_limit:
             lines += paragraph(name, width, "dim")
             name = ""
-        for part in paragraph(value, width - indent, tone):
-            lines.append([(padded(name, indent), "dim"), *part])
-            name = ""
+        for value_line in paragraph(value, width - indent, tone):
+            lines.append([(padded(name, indent), "dim"), *value_line])
+            name = ""  # only the first line has it
     return lines

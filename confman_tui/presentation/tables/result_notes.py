@@ -87,7 +87,7 @@ def target_rate_note(result: ScenarioResult) -> str:
 
 
 def unsent_requests_note(result: ScenarioResult) -> str:
-    """Stand in for the warning, which runs of 0.9.0 or earlier don't have."""
+    """Say how many due requests were never sent, for a run of 0.9.0 or earlier. Later runs have a warning for that."""
     outcome = result.outcome
     if result.rate is None or not outcome.not_started or outcome.window_s is not None:
         return ""
@@ -136,8 +136,9 @@ def _timeout_limit_text(result: ScenarioResult) -> str:
         return ", by the locustfile's own limits"
     limits = []
     timeout_s = result.request_timeout_s
-    # earlier versions gave up connecting after 1 s
-    if (result.longest_failure_s or timeout_s) >= _TIMEOUT_REACHED_SHARE * timeout_s:
+    # A request may have timed out sooner: earlier versions gave up connecting after 1 s.
+    longest_wait_s = result.longest_failure_s or timeout_s
+    if longest_wait_s >= _TIMEOUT_REACHED_SHARE * timeout_s:
         limits.append(f"--request-timeout {timeout_s:g}s")
     if result.routing is not Routing.HEALTHY:
         limits.append("--keepalive")
@@ -175,8 +176,9 @@ def unfollowed_redirects_note(result: ScenarioResult) -> str:
     count_by_error = texts_of_cause(Cause.REDIRECTED_AWAY, result.outcome)
     if not count_by_error:
         return note
-    commonest = max(count_by_error, key=count_by_error.__getitem__)
-    return f"{note}, most by {commonest.removeprefix(f'{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: ')}"
+    commonest_error = max(count_by_error, key=lambda error: count_by_error[error])
+    cause_prefix = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
+    return f"{note}, most by {commonest_error.removeprefix(cause_prefix)}"
 
 
 def redirect_notes(result: ScenarioResult) -> list[str]:
@@ -236,10 +238,11 @@ def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -
 
 def change_text(change: Change) -> str:
     """Describe a metric's change since the previous run, and whether the change exceeds run-to-run noise."""
-    name = "req/s" if change.measure == "rps" else change.measure.removesuffix("_us")
     if change.measure == "rps":
+        name = "req/s"
         direction = "more" if change.change >= 0 else "less"
     else:
+        name = change.measure.removesuffix("_us")
         direction = "longer" if change.change >= 0 else "shorter"
     text = f"{name} {abs(change.change) * 100:.1f} % {direction}"
     if change.noise is None or change.is_large:
@@ -308,8 +311,12 @@ def _each_remark_once(results: Sequence[ScenarioResult]) -> list[str]:
 
 
 def fsync_notes(results: Sequence[ScenarioResult], *, short: bool = False) -> list[str]:
-    ways = dict.fromkeys(result.fsync for result in results if result.fsync is not None)
-    return [_FSYNC_NOTES[way][short] for way in ways]
+    """Say whether the demo cluster fsynced: once for each setting that these results had."""
+    notes = []
+    for did_fsync in dict.fromkeys(result.fsync for result in results if result.fsync is not None):
+        long_note, short_note = _FSYNC_NOTES[did_fsync]
+        notes.append(short_note if short else long_note)
+    return notes
 
 
 def unverified_writes_note(result: ScenarioResult) -> str:

@@ -1,4 +1,8 @@
-"""The tables of one run's metrics."""
+"""The tables of one run's metrics.
+
+`Table.of_pairs` takes rows of (name, value) or (name, value, tone), and drops each row whose value is false. So
+``("rate", result.rate and text)`` is a row that only a run with a fixed rate has.
+"""
 
 from __future__ import annotations
 
@@ -123,12 +127,9 @@ def warmup_comparison_table(result: ScenarioResult) -> Table:
     if first is None:
         return NO_TABLE
     rows = [
-        (
-            METRIC_LABELS[name],
-            format_metric(name, getattr(first, name)),
-            format_metric(name, getattr(first, f"rest_{name}")),
-        )
-        for name in ("rps", "p50_us", "p99_us")
+        (METRIC_LABELS["rps"], rate(first.rps), rate(first.rest_rps)),
+        (METRIC_LABELS["p50_us"], milliseconds(first.p50_us), milliseconds(first.rest_p50_us)),
+        (METRIC_LABELS["p99_us"], milliseconds(first.p99_us), milliseconds(first.rest_p99_us)),
     ]
     title = "Warm-up, left out" if first.left_out else "Start of the run, compared with the rest"
     return Table(title, ("", f"first {first.seconds:.1f} s", "the rest"), rows)
@@ -153,8 +154,9 @@ def repeat_statistics_table(result: ScenarioResult) -> Table:
         cells = [
             format_metric(name, value) for value in (spread.median, spread.min, spread.max, spread.mad, spread.mean)
         ]
-        within = " … ".join(format_metric(name, end) for end in shown_interval(spread) or ()) or UNKNOWN_TEXT
-        rows.append((f"  {METRIC_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
+        interval_ends = [format_metric(name, end) for end in shown_interval(spread) or ()]
+        interval = " … ".join(interval_ends) or UNKNOWN_TEXT
+        rows.append((f"  {METRIC_LABELS[name]}", *cells, interval, confidence_margin_text(result, name)))
         runs = runs or spread.runs
     heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
     return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
@@ -170,10 +172,11 @@ def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
 
 def node_times_table(result: ScenarioResult, name_of: NodeNames) -> Table:
     rows = [
-        (name_of(time.node), *(f"{time_s:.1f}" for time_s in (time.down_s, time.not_ready_s, time.behind_s)))
-        for time in result.node_times
+        (name_of(times.node), f"{times.down_s:.1f}", f"{times.not_ready_s:.1f}", f"{times.behind_s:.1f}")
+        for times in result.node_times
     ]
-    return Table("Seconds out of service", ("node", "no response", "not ready", "behind") if rows else (), rows)
+    heading = ("node", "no response", "not ready", "behind") if rows else ()
+    return Table("Seconds out of service", heading, rows)
 
 
 def node_requests_table(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> Table:
@@ -249,8 +252,9 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
     note = name_of.in_quoted_text(v.note)
     broken = [_broken_write_row(write, name_of) for write in v.broken[:_MAX_TABLE_NOTES]]
     notes = [note] if v.conclusive else []
-    if (more := max(len(v.broken), v.lost + v.diverged + v.phantom) - len(broken)) > 0:
-        notes.append(f"{more:,} more such writes; the run's _lost.csv lists up to 1,000.")
+    broken_count = max(len(v.broken), v.lost + v.diverged + v.phantom)
+    if broken_count > len(broken):
+        notes.append(f"{broken_count - len(broken):,} more such writes; the run's _lost.csv lists up to 1,000.")
     return Table.of_pairs(
         "Writes, read back",
         ("inconclusive", not v.conclusive and (note or "nothing was read back"), "warn" if v.inconclusive else "plain"),
