@@ -270,7 +270,8 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
         return Tile("Writes lost", "lost", NOT_MEASURED, details=(why,))
 
     of_load, beside_load = split_acknowledged(v, results)
-    certainty = Certainty.AT_LEAST if v.lost and not v.conclusive else Certainty.EXACT
+    more_may_be_lost = not v.conclusive and bool(v.lost or v.acknowledged)
+    certainty = Certainty.AT_LEAST if more_may_be_lost else Certainty.EXACT
     number = Number(v.lost, certainty=certainty)
     lost = format_number(number)
     if v.lost and beside_load:
@@ -311,9 +312,11 @@ def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tu
 def _warmup_writes(result: ScenarioResult) -> int:
     """Estimate the warm-up's acknowledged writes: the load's writes that verification counts and the results don't.
 
-    With repeats, ``outcome`` has only the last one's writes. For the earlier repeats we subtract all successes, reads
-    included, so the estimate is too low for a load that both reads and writes.
+    The published summary of repeats has no ``parts``, and its ``outcome`` has only the last repeat's writes. There we
+    subtract all successes of the earlier repeats, so the estimate is too low for a load that both reads and writes.
     """
+    if result.parts:
+        return sum(map(_warmup_writes, result.parts))
     if not result.warmup_s or result.verification is None:
         return 0
     of_load = result.verification.acknowledged - result.verification.by_probe

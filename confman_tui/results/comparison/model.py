@@ -37,7 +37,8 @@ class ComparisonVerdict(StrEnum):
     LOWER_BOUND = "only a lower bound"
     """The lower of the two values may really be the higher one."""
     RULES_DIFFER = "measured differently"
-    """The slower side is of a release that also counted start-up or warm-up as latency."""
+    """The slower side is of a release that also counted start-up or warm-up as latency. Or only one side counted the
+    probe's writes as throughput that is back."""
 
 
 UNDECIDED_VERDICTS = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
