@@ -66,7 +66,9 @@ def _failed_poll(node: str, sent: float, received: float, http_status: int, body
     elif is_other_program and is_proxy_error(http_status, body):
         kind = PollKind.RESET
     elif http_status >= 500 and (is_other_program or http_status != HTTPStatus.SERVICE_UNAVAILABLE):
-        kind = PollKind.SERVER_ERROR  # a 503 in the system's format is a status with impossible values
+        # A node that is not ready sends its ordinary status with a 503. So the system's own 503 is no server error:
+        # it was rejected for the values in it, and becomes WRONG below.
+        kind = PollKind.SERVER_ERROR
     elif is_other_program:
         kind = PollKind.UNKNOWN_SYSTEM
     else:
@@ -107,7 +109,7 @@ def _poll_from_status(node: str, sent: float, received: float, status: Status) -
 
 
 class _BadResponseError(Exception):
-    """A response that is rejected whatever its body says. The message is worded to follow the node's name."""
+    """A response is too large, compressed or a redirect. The message is worded to follow the node's name."""
 
 
 class _ProcessStalledError(Exception):
@@ -195,6 +197,7 @@ class _NodePoller:
                 raise _ProcessStalledError from None
             raise
         body = b"".join(response.iter_raw())
+        # A JSON object of acceptable size goes straight to the parser, whatever the response's status and headers are.
         looks_like_status = body[:1] == b"{" and len(body) <= MAX_HEALTH_BYTES
         if not looks_like_status:
             _reject_bad_response(response.status_code, response.headers, body)
@@ -214,7 +217,12 @@ class _NodePoller:
         return poll
 
     async def _poll_with_login(self) -> Poll:
-        """Send requests until the parser has the whole status, or one fails. If the node denies one, try to log in."""
+        """Send requests until the parser has the whole status, or one fails.
+
+        Each pass of the loop sends one request. The loop repeats if the parser needs another response, or if connecting
+        took so long that the response is out of date. If the node denies a request, we try to log in again, and
+        `_after_renewal` decides whether the poll starts over. `_after_error` decides that after an exception.
+        """
         sent = self._clock()
         parser = self._parser  # a poll stays with its parser, even if `reset_status_parser` is called meanwhile
         poll = None
@@ -235,6 +243,8 @@ class _NodePoller:
                     # connected.
                     sent = received
                     continue
+                # Prepare for the next reconnect. Its handshake and its request share one timeout, so it gets extra time
+                # if the handshake alone may take more than half of that.
                 expected_handshake_s = response_time_s * MAX_HANDSHAKE_ROUND_TRIPS
                 self._slow_to_connect = expected_handshake_s > self._timeout_s / 2
 

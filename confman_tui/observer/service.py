@@ -11,6 +11,9 @@ process, which controls it through `observer.client` with the messages of `obser
 - the probe, which sends a small write whenever the load leaves a gap, so that write downtime can be timed;
 - the registers, a few keys that are written and read to check consistency.
 
+When a fault is undone, the program asks for "recovery tracking" of the node: until its recovery has been measured,
+polling stays fast, and a register is read from that node to see when its reads catch up.
+
 Polling is normally slow, and becomes fast after any sign of trouble (`cluster.polling_mode`). Both processes feed the
 polls to a `ViewMachine` of their own: this one only to decide how fast to poll and where to send its requests.
 """
@@ -93,10 +96,13 @@ class ObserverService:
         self._set_batch_scheduling = set_batch_scheduling
         self._outbox = Outbox(send)
         self._intervals = options.pace
+        self._user_probe_interval_s = options.pace.probe_s
+        """The value of ``--probe``: 0 turns the probe off, and None leaves the interval to `_update_intervals`."""
         self._view_machine = ViewMachine(options.membership or options.nodes)
         self._run_in_progress = False
-        self._run_probe_s = 0.0
-        """Seconds between probe writes during a run that reports no writes itself; 0 for other runs."""
+        self._locustfile_probe_interval_s = 0.0
+        """Seconds between probe writes while a locustfile runs; 0 at other times. The observer learns of the built-in
+        workloads' writes, but not of a locustfile's, so only the probe can show the write downtime of such a run."""
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
         self._recovering_nodes: set[str] = set()
@@ -129,9 +135,11 @@ class ObserverService:
             self._view_machine.membership, self._client, self._on_members_read, self._clock, discover=options.discover
         )
         self._voter_lists = VoterListReader(self._client)
+        """Asks each member who the voters are, to find out whether the members disagree about that."""
         health_checks = signs_of(system)
         self._has_own_health_checks = health_checks is not None
-        """Whether the system offers requests that show a member's health. If not, an ordinary read is the check."""
+        """Whether the system offers requests that show a member's health. If not, an ordinary read is the check, and
+        the members are not asked for their lists of voters."""
         self._member_checker = MemberChecker(
             health_checks or Signs(local_read_sign(system)),
             partial(transport_for, options.access.protocol, tls),
@@ -204,15 +212,15 @@ class ObserverService:
     async def handle_message(self, message: ToObserver) -> None:
         match message:
             case StartProbe():
-                self._may_write = self._intervals.probe_s != 0
+                self._may_write = self._user_probe_interval_s != 0
                 self._probe.start()
             case StopProbe():
                 self._may_write = False
                 await self._registers.stop_recovery_tracking()
                 await self._probe.stop()
                 self._outbox.put(ProbeStopped(), at_once=True)
-            case SetWriteLogging(enabled, run_probe_s):
-                self._run_probe_s = run_probe_s
+            case SetWriteLogging(enabled, locustfile_probe_interval_s):
+                self._locustfile_probe_interval_s = locustfile_probe_interval_s
                 self._run_in_progress = enabled  # the program has the probe's writes logged during runs
                 self._probe.recording = enabled
                 self._update_intervals()
@@ -290,7 +298,7 @@ class ObserverService:
     def _last_write_time(self) -> float | None:
         """Return the start of the latest write that makes a probe write unnecessary. While polling is fast, the load's
         writes count only if they succeed, unless the user has fixed the probe's interval."""
-        if self._polling_mode.fast and self._intervals.probe_s is None:
+        if self._polling_mode.fast and self._user_probe_interval_s is None:
             return self._probe_write_reporter.last_effective_start()
         return self._probe_write_reporter.last_started()
 
@@ -314,18 +322,18 @@ class ObserverService:
     def _update_intervals(self) -> None:
         """Set how often to poll, probe and report, after the polling mode has changed or a run has begun or ended."""
         fast = self._polling_mode.fast
-        probe_s = self._intervals.probe_interval_s(fast, self._run_in_progress)
-        is_probe_automatic = self._intervals.probe_s is None  # the user has not fixed the interval with --probe
-        if is_probe_automatic and not probe_s:
-            probe_s = self._run_probe_s
+        probe_interval_s = self._intervals.probe_interval_s(fast, self._run_in_progress)  # 0 means no probe writes
+        if self._user_probe_interval_s is None and not probe_interval_s:
+            # The probe normally rests during a run without trouble, but a locustfile's run still needs it.
+            probe_interval_s = self._locustfile_probe_interval_s
         # A run is "quiet" while there is no trouble and no probe, and is then disturbed as little as possible. With a
         # probe, reports can't wait as long, because its writes' acknowledgements are checked soon after they come.
-        is_quiet_run = self._run_in_progress and not fast and not probe_s
+        is_quiet_run = self._run_in_progress and not fast and not probe_interval_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
         self._set_batch_scheduling(is_quiet_run)
         self._poller.poll_simultaneously = is_quiet_run
         self._poller.set_interval(self._intervals.poll_interval_s(fast))
-        self._probe.set_interval(probe_s)
+        self._probe.set_interval(probe_interval_s)
 
     def _update_polling_mode(self, poll: Poll, view: ClusterView, *, changed: bool) -> None:
         """Start fast polling if the poll shows trouble, or end it if the trouble is over."""
@@ -351,9 +359,11 @@ class ObserverService:
         if not poll.kind.is_refusal:  # a refusal is a throttled or denied poll, which says nothing about the node
             poll = self._with_member_evidence(poll)
         was_refusing = self._view_machine.is_refusing(poll.node)
+        # Facts are events, such as a lost leader. `ViewMachine.changed` is set by any change of the leader, a term or a
+        # node's state, whether or not there is a fact for it.
         facts = self._view_machine.apply(poll)
         view = self._view_machine.view(self._clock())
-        # the end of a refusal changes the node's state, but is no sign of trouble by itself
+        # The end of a refusal changes the node's state, but is no sign of trouble by itself, so only facts count then.
         has_cluster_changed = bool(facts) if was_refusing else self._view_machine.changed
         self._update_polling_mode(poll, view, changed=has_cluster_changed)
 

@@ -1,4 +1,8 @@
-"""The TUI's options from the command line."""
+"""The TUI's options from the command line.
+
+Besides runs, the TUI can start two things that launch clusters of their own. An experiment (``confman-tui ab``)
+compares two builds. A hunt (``confman-tui hunt``) tries one pattern of faults after another to find a violation.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,7 @@ COMMAND_QUIT_TIMEOUT_S = 30.0
 PlanExperiment = Callable[[Mapping[str, str]], "ExperimentPlan"]
 """Takes the experiment form's texts by field name. Raises UsageError."""
 PlanHunt = Callable[[Mapping[str, str]], "HuntPlan"]
-"""The same for the hunt's form."""
+"""Takes the hunt form's texts by field name. Raises UsageError."""
 
 
 def runs_check_reads(settings: Settings) -> bool:
@@ -63,7 +67,7 @@ class UiOptions:
     max_unavailable_s: float | None = None
     """The write downtime that a round of a drill may have."""
     checks_reads: bool = False
-    """Whether runs check reads, and so need a lane for them."""
+    """Whether runs check reads, so that the timeline needs a row (a "lane") for the results."""
     read_only: bool = False
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     cluster_settings: Settings | None = None
@@ -100,6 +104,8 @@ def common_options(settings: Settings) -> UiOptions:
 def dashboard_options(resolved: ResolvedSettings) -> UiOptions:
     settings = resolved.settings
     command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
+    # The default of --step is meant for a series. A capacity search has a default of its own.
+    is_step_given = resolved.origins["step"].rank is not Rank.DEFAULT
     return replace(
         common_options(settings),
         drill_fault=settings.fault,
@@ -112,7 +118,7 @@ def dashboard_options(resolved: ResolvedSettings) -> UiOptions:
         cluster_settings=None if settings.demo or command else settings,
         launches=settings.launch_spec is not None,
         launch=settings.launch or "",
-        trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
+        trial_s=settings.step_s if is_step_given else CAPACITY_TRIAL_S,
         sweep_sizes=settings.entries,
         checks_reads=runs_check_reads(settings),
         max_unavailable_s=settings.max_unavailable_s,

@@ -1,4 +1,10 @@
-"""Builds the example of a read that was stale, or returned a value that nobody wrote."""
+"""Builds the example of a read that was stale, or returned a value that nobody wrote.
+
+An `Example` is a short excerpt of one key's history. `telling_writes` chooses the few writes that are worth showing:
+the latest ones, and the one whose value the read returned. The *proof* is the operations that the read contradicts,
+such as a newer write that was already acknowledged. A *clue* proves nothing: it is a circumstance that suggests where
+to look for the cause, such as that the node was cut off during the read.
+"""
 
 from __future__ import annotations
 
@@ -18,19 +24,21 @@ from confman_tui.history.register import INVALID_VALUE
 def register_example(
     history: RunHistory, read: Operation, proof: Iterable[Operation], affected_nodes: Iterable[str]
 ) -> Example:
-    """Show a wrong read of a register with the last writes before it, and the operations that are its ``proof``."""
+    """Show a wrong read of a register with the last writes before it, and the operations that are its ``proof``.
+    ``affected_nodes`` are all nodes that returned such a wrong read, not only the node of the one that is shown."""
     writes = history.log.of_kinds(Kind.REGISTER_WRITE)
     earlier = [write for write in writes if write.key == read.key and write.start <= read.end]
-    written_at = next((write.start for write in earlier if write.value == read.value), 0.0)
-    last_writes, _ = telling_writes((write for write in earlier if write.start >= written_at), {read.value})
+    # Writes from before that of the returned value are of no interest. If nobody wrote the value, all are candidates.
+    value_written_at = next((write.start for write in earlier if write.value == read.value), 0.0)
+    last_writes, _ = telling_writes((write for write in earlier if write.start >= value_written_at), {read.value})
     shown = sorted({*last_writes, *proof, read}, key=step_time)
     since = shown[0].start
     return Example(
         ExampleKind.READ,
         f"{read.namespace}/{read.key}",
-        (read.node,),
-        tuple(sorted({read.node, *affected_nodes})),
-        tuple(operation_step(step, _register_value(step), is_decisive=step == read) for step in shown),
+        wrong_nodes=(read.node,),
+        affected_nodes=tuple(sorted({read.node, *affected_nodes})),
+        steps=tuple(operation_step(step, _register_value(step), is_decisive=step == read) for step in shown),
         clue=ClueFinder(history).of_read(read),
         omitted_operations=sum(write.start >= since and write not in shown for write in earlier),
         origin=history.started,
@@ -38,6 +46,7 @@ def register_example(
 
 
 def _register_value(operation: Operation) -> str | None:
+    """Return the step's value: the number as text, None if the key was missing, or "" if it held something invalid."""
     return {NO_VALUE: None, INVALID_VALUE: ""}.get(operation.value, str(operation.value))
 
 
@@ -59,9 +68,9 @@ def unwritten_value_example(history: RunHistory, reads: Sequence[Operation]) -> 
     return Example(
         ExampleKind.UNWRITTEN_VALUE,
         f"{read.namespace}/{read.key}",
-        (read.node,),
-        affected_nodes,
-        (*steps, operation_step(read, names.get(read.value, ""), is_decisive=True)),
+        wrong_nodes=(read.node,),
+        affected_nodes=affected_nodes,
+        steps=(*steps, operation_step(read, names.get(read.value, ""), is_decisive=True)),
         omitted_operations=count - len(writes),
         origin=history.started,
     )

@@ -62,12 +62,17 @@ class LocustOptions:
         self.secrets: list[str] = []
         """The values of the custom arguments that the locustfile declares as secret."""
         self.affecting_load: dict[str, str] = {}
-        """The user's values that may change what is sent, except secrets. They count towards the file's digest."""
+        """The user's values that may change what is sent, except secrets. They are hashed together with the
+        locustfile's code (`loader.digest`), so that a run with other values does not pass for the same load."""
         self._plan = plan
         self._role_values = {role: True, "expect_workers": plan.workers} if role else {}
 
     def track(self, parser: Any, argv: LocustArgv | None = None) -> None:
-        """Make Locust's ``parser`` return options with this program's values. Parsing then raises UsageError."""
+        """Hook into Locust's ``parser``; nothing is parsed yet.
+
+        Whenever Locust parses its arguments later, this object records what the user had set, and Locust gets the
+        options with this program's values. A bad argument then raises UsageError instead of ending the process.
+        """
 
         def refuse(message: str) -> None:
             raise UsageError(f"Locust's options for {self._plan.workload.locustfile}: {_without_values(message)}")
@@ -77,10 +82,11 @@ class LocustOptions:
         locust_hacks.intercept_parsing(parser, apply, refuse, lambda: argv.as_given(sys.argv[1:]))
 
     def _apply(self, parser: Any, node: str, options: Any) -> Any:
+        # An option counts as given by the user if it differs from its default. That test is wrong for two options.
         given = {name: value for name, value in vars(options).items() if value != parser.get_default(name)}
-        if not options.stop_timeout:  # its default is a text
+        if not options.stop_timeout:  # the default is the text "0", which differs from the number that it is parsed to
             given.pop("stop_timeout", None)
-        if options.user_classes:  # their default is the user's LOCUST_USER_CLASSES
+        if options.user_classes:  # the default is taken from LOCUST_USER_CLASSES, so it may be the user's choice too
             given["user_classes"] = options.user_classes
         if flag := next((flag for name, flag in _REFUSED_FLAGS.items() if name in given), None):
             raise _runs_nothing_error(flag)

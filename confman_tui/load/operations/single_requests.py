@@ -1,4 +1,9 @@
-"""Sends single requests of a run's workload from an event loop, without Locust's users."""
+"""Sends single requests of a run's workload from an event loop, without Locust's users.
+
+A `PreparedRequest` checks its own response: ``is_in(body)`` says whether a successful response has the expected result,
+and ``expects(outcome, body)``, which only some requests have, whether an error response is a valid result, such as a
+conflict. A write's ``outcome`` starts as ACKNOWLEDGED, and these two checks change it if the write had no effect.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +26,7 @@ from confman_tui.systems.interface import Meaning
 
 
 class SingleRequests:
-    """Its requests are in no statistics. They change the run's keys, so `writes` must be added to the history."""
+    """Sends requests that no statistics count. They change the run's keys, so `writes` must be added to the history."""
 
     def __init__(self, plan: RunPlan, client: ClusterClient, clock: Clock) -> None:
         self.writes: list[Operation] = []
@@ -40,7 +45,11 @@ class SingleRequests:
         return await self._send_and_record(prepared, node)
 
     async def _swap(self, node: str) -> bool:
-        """Increment a counter. The first attempt only guesses its revision, so a conflict is followed by a second."""
+        """Increment a random counter by compare-and-swap, in at most two attempts; return whether that succeeded.
+
+        The first attempt assumes that the counter does not exist yet. After a conflict, the second uses the counter's
+        real state. If the conflict's response did not include that state, the counter is read in between.
+        """
         keys = self._plan.key_space
         assert keys is not None
         swaps = CasRequests(self._plan, keys, self._write_maker)
@@ -49,10 +58,10 @@ class SingleRequests:
         if await self._send_and_record(guess, node):
             return True
         kind, prepared = swaps.next_for(number)
-        if kind is OperationKind.GET:
+        if kind is OperationKind.GET:  # `swaps` does not know the state yet
             try:
                 await self._send(prepared, node)
-            except ClusterError:  # which is not the swap's failure
+            except ClusterError:  # a failed read must not be reported as a failed swap
                 return False
             _, prepared = swaps.next_for(number)
         return await self._send_and_record(prepared, node)
@@ -66,10 +75,12 @@ class SingleRequests:
         try:
             response = await self._send(prepared, node)
             node = response.node
-            # A node may have applied the write before it redirected it.
+            # `_is_success` has updated `prepared.outcome` by now. After a redirect, any outcome but an acknowledgement
+            # stays unknown, because the first node may have applied the write before it redirected it.
             if prepared.outcome is WriteOutcome.ACKNOWLEDGED or not response.redirected:
                 outcome = prepared.outcome
         finally:
+            # The history needs a user's number. The run starts with users 0 to `users - 1`, so we take the next.
             write = prepared.as_operation(self._clock(), node, None, None, self._plan.users)
             self.writes.append(structs.replace(write, outcome=outcome))
         return outcome is WriteOutcome.ACKNOWLEDGED

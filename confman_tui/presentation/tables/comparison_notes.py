@@ -23,7 +23,7 @@ _TIME_FORMAT = "%m-%d %H:%M"
 
 def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] = ()) -> list[str]:
     """Return each note once, with where it applies and without run IDs; the most important first. ``omitted`` are the
-    brief forms of notes that the picture has already."""
+    brief forms of the notes to leave out, because the overview's bar chart of the changes already shows them."""
     rank_by_text = {
         changed_timings_text(comparisons): NoteRank.NODE_TIMINGS,
         _differences_text(comparisons): NoteRank.CLUSTER,
@@ -78,12 +78,16 @@ def notes_on_method(comparison: RunComparison) -> list[str]:
 
 
 def full_notes(comparisons: Sequence[RunComparison]) -> list[str]:
-    """Return each note once, in full. The `notes_on_method` of a single scenario are with its metrics instead."""
+    """Return each note once, in full, except those that are shown below a scenario's own table of metrics.
+
+    If only one scenario is compared, that table has all its `notes_on_method`. If there are several, each table has
+    only the note that says which metrics are missing from it.
+    """
     titles_by_note: dict[str, list[str]] = {}
     for comparison in comparisons:
-        with_metrics = notes_on_method(comparison) if len(comparisons) == 1 else [comparison.omitted_metrics_note]
+        below_metrics = notes_on_method(comparison) if len(comparisons) == 1 else [comparison.omitted_metrics_note]
         for note in comparison.notes:
-            if note and note not in with_metrics:
+            if note and note not in below_metrics:
                 titles_by_note.setdefault(note, []).append(comparison.title)
     notes = []
     timings = changed_timings_text(comparisons)

@@ -10,6 +10,9 @@ end. The *probe* is the monitoring's own small writes, which are not part of the
   can't be taken out.
 - 0.10.0 counted a queue at the end as throughput, unless it was an open loop's and still growing.
 - All of these counted the probe's writes in the time until throughput was back, which can't be taken out either.
+
+In names, the *earlier rule* is always that of 0.9.0. The *oldest rule* is that of the oldest release among the compared
+runs, which may be 0.9.0's, 0.10.0's or today's.
 """
 
 from __future__ import annotations
@@ -32,14 +35,16 @@ _MAX_WAIT_WITHOUT_QUEUE = 0.03
 
 def rules_differ(samples: Sequence[Sample]) -> bool:
     """Return whether only some of the samples have a measured window."""
-    return len({sample.rps_by_earlier_rule is None for sample in samples}) > 1
+    # Only a run with a window stores a second throughput. The own throughput of an older run is by the earlier rule.
+    has_window = {sample.rps_by_earlier_rule is not None for sample in samples}
+    return len(has_window) > 1
 
 
 def by_oldest_rule(samples: Sequence[Sample], all_samples: Sequence[Sample], run: Manifest) -> list[Sample]:
     """Return one side's samples, with the throughput by the rule of the oldest release on either side."""
     if rules_differ(all_samples):
         return [by_earlier_rule(sample, run) for sample in samples]
-    # only a run with a measured window has an outcome here, which rules out 0.9.0 and earlier
+    # `may_count_queue` means "saved by 0.10.0 or earlier", and only samples of 0.10.0 or later have an outcome.
     runs_of_0_10 = [sample.outcome for sample in all_samples if sample.outcome and sample.may_count_queue]
     if runs_of_0_10:
         return [_by_rule_of_0_10(sample, runs_of_0_10) for sample in samples]
@@ -57,22 +62,26 @@ def _by_rule_of_0_10(sample: Sample, runs_of_0_10: Sequence[RunOutcome]) -> Samp
     """Return the sample with the throughput that 0.10.0 would have computed.
 
     Only a later release's run that ended with a queue is changed. Whether 0.10.0 would have found an open loop's queue
-    to be growing is not recorded, so we assume that it would have decided as it did in its own runs.
+    to be growing is not recorded, so we assume that it would have decided as it did in ``runs_of_0_10``:
+
+    - If it left a queue out of any of these runs, the sample's queue is left out too.
+    - Otherwise, if any of them may have ended with a queue, 0.10.0 counted that, and the sample's is counted too.
+    - Otherwise these runs don't show how it would have decided, and the sample stays as it is.
     """
     outcome = sample.outcome
-    if outcome is None or sample.may_count_queue or not outcome.backlog_of():
+    is_of_0_10_or_earlier = sample.may_count_queue
+    if outcome is None or is_of_0_10_or_earlier or not outcome.backlog_of():
         return sample
     successes = outcome.reads_ok + outcome.writes_ok
     if any(run.backlog_of() for run in runs_of_0_10):
-        # 0.10.0 left a queue out of its own runs, so leave this one out too
         queued = max(0, outcome.ok_after_window - outcome.ok_from_warmup)
         return _with_throughput(sample, (successes - queued) / outcome.measured_s)
-    if any(_may_have_counted_queue(run) for run in runs_of_0_10):
+    if any(_may_have_ended_with_queue(run) for run in runs_of_0_10):
         return _with_throughput(sample, successes / outcome.measured_s)
     return sample
 
 
-def _may_have_counted_queue(run: RunOutcome) -> bool:
+def _may_have_ended_with_queue(run: RunOutcome) -> bool:
     is_closed_loop = run.uncorrected is None
     return is_closed_loop or run.final_wait_s > _MAX_WAIT_WITHOUT_QUEUE * run.measured_s
 

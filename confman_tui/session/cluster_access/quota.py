@@ -21,13 +21,17 @@ class StorageQuota:
         self._members_with_unknown_quota: list[str] = []
 
     async def fetch(self) -> QuotaSpace:
+        """Ask the responding nodes for the free quota. If they report nothing, return the `estimate` instead."""
         found = await QuotaSpace.query(self._client, self._monitor.view.responding)
+        # `quota_assumed` means that the nodes told their database's size, but none told its quota. etcd's default is
+        # then assumed, or no limit at all if a database is already larger than that. The warning is not repeated.
         if found.quota_assumed and not self._last_known.quota_assumed:
             outcome = "it is not checked" if found.free_bytes is None else "etcd's default of 2 GB is assumed"
             self._notice(f"the nodes don't tell their quota: {outcome}", Level.WARNING)
         elif not found.quota_assumed and self._client.system.metrics.space is not None:
             self._warn_of_unknown_quota(found)
-        if found == QuotaSpace():
+        is_nothing_reported = found == QuotaSpace()  # there is no quota, or no node responded with its size
+        if is_nothing_reported:
             return self.estimate
         self._last_known = found
         return found

@@ -1,4 +1,10 @@
-"""Seeds the cluster for runs, and resets it to that state, after the checks that must precede any write."""
+"""Seeds the cluster for runs, and resets it to that state, after the checks that must precede any write.
+
+Seeding writes the keys that runs read. A "tier" is a named size of that data set, chosen with ``--tier``. This program
+reserves its tier on the cluster before it writes, so that no other benchmark uses the same keys at the same time.
+
+With ``--read-only``, nothing is reserved or written: "seeding" then lists the keys that the user's namespaces have.
+"""
 
 from __future__ import annotations
 
@@ -21,9 +27,16 @@ def check_volume(session: Session, **changes: Any) -> None:
     volume.check(replace(session.settings, **changes), session.confirmed_bytes)
 
 
-async def seed(session: Session) -> None:
-    """Write the data set's keys; if stopped, it counts as unseeded. May raise UnconfirmedVolumeError."""
+def _check_volume_of_current_payload(session: Session) -> None:
+    """Check only what is about to be seeded. A series of payload sizes checks its largest step when it starts."""
     check_volume(session, payload_steps=())
+
+
+async def seed(session: Session) -> None:
+    """Write the data set's keys or, if read-only, list them. After a stop, the data set counts as unseeded. May raise
+    UnconfirmedVolumeError."""
+    _check_volume_of_current_payload(session)
+    # If the cluster has restarted, look for lost keys first, because new writes would hide the loss.
     await session.check_after_restart()
     await require_consistent_members(session)
     dataset = session.cluster.dataset
@@ -40,7 +53,7 @@ async def seed(session: Session) -> None:
 
 async def seed_if_needed(session: Session) -> None:
     """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
-    await session.check_after_restart()
+    await session.check_after_restart()  # if a restart of the cluster has lost keys, the data counts as unseeded
     if not session.cluster.dataset.seeded and not session.stops.exiting.is_set():
         await seed(session)
 
@@ -52,7 +65,7 @@ async def reseed_if_payload_changed(session: Session, *workloads: Workload) -> N
     reads_tier = any(workload.locustfile or (workload.write_share < 1 and not workload.keys) for workload in workloads)
     if not reads_tier or dataset.seeded_value_bytes == size or session.settings.read_only or session.stopping():
         return
-    check_volume(session, payload_steps=())
+    _check_volume_of_current_payload(session)
     session.report_phase(Phase.SEEDING, str(SeedVolume(dataset.tier.key_count, size)))
     await dataset.reseed(size)
 
@@ -64,7 +77,7 @@ async def reset_to_seeded(session: Session) -> None:
 
 
 async def begin_writing(session: Session) -> bool:
-    """Reserve the tier (data set size) and start the write probe, if not yet done. Return False if stopped."""
+    """Reserve the tier and start the write probe, if not yet done. Return False if stopped."""
     dataset = session.cluster.dataset
     if not (dataset.claim.is_held or session.settings.read_only):
         try:
@@ -76,14 +89,21 @@ async def begin_writing(session: Session) -> bool:
 
 
 async def require_consistent_members(session: Session) -> None:
-    """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
-    writing. Once the hashes were found equal, they are not compared again."""
+    """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before writing.
+
+    The hashes are compared before the first write, and after that only if the latest comparison found a difference.
+    Nothing is checked on a cluster that this program started, in read-only mode, or if the system has no health checks
+    of its own (`signs_of`).
+    """
     cluster = session.cluster
     if cluster.local_cluster is not None or session.settings.read_only or signs_of(cluster.system) is None:
         return
     health = await cluster.monitor.wait_for_conclusive_health(session.stopping)
-    if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not session.stopping():
-        await compare_and_describe(cluster)  # a member may have been replaced since
+    last_hash_by_member = cluster.monitor.health.tracker.agreement.hashes
+    have_hashes_differed = len(set(last_hash_by_member.values())) > 1
+    if have_hashes_differed and not session.stopping():
+        # Compare again before refusing, because the differing member may have been replaced since.
+        await compare_and_describe(cluster)
         health = cluster.monitor.health.refresh(cluster.monitor.view)
     elif not cluster.has_compared_hashes and not session.stopping():
         health = await with_data_compared(cluster, health, user_requested=False)

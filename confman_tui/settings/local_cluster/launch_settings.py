@@ -1,4 +1,8 @@
-"""Derives the settings of a launched cluster. It is run like the demo cluster, so ``--launch`` also sets ``demo``."""
+"""Derives the settings of a launched cluster. It is run like the demo cluster, so ``--launch`` also sets ``demo``.
+
+The "relay" is this program's proxy between the nodes, which delays or cuts their traffic for ``--demo-rtt`` and link
+faults. A launch has one only if it starts etcd, or if its file routes the nodes' traffic through the relay.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,7 @@ def resolve_launch(draft: SettingsDraft) -> None:
     for name in _DEMO_ONLY if spec.kind is LaunchKind.ETCD else (*_DEMO_ONLY, *_TIMING):
         if draft.given_as_flag(name):
             raise UsageError(f"--{name} is for the demo cluster; set up launched nodes by their file or --launch-env")
-        if name != "demo-fsync":
+        if name != "demo-fsync":  # that one needs no reset, because it is switched off below
             draft.use_default(name, Rank.DEFAULT, "not for --launch")
     for name in (f"{kind}-cmd" for kind in LINK_COMMAND_KINDS):
         if not draft.given_as_flag(name):  # that of a settings file or variable is for another cluster
@@ -45,6 +49,8 @@ def resolve_launch(draft: SettingsDraft) -> None:
     draft.origins["system"] = Origin(Rank.FLAG, "--launch", spec.system)
     if spec.nodes is not None and not draft.given_as_flag("demo-nodes"):
         draft.settings = replace(draft.settings, demo_nodes=spec.nodes)
+        # A launch file has no `Rank` of its own. It borrows one below the flags', so that the number of ports in
+        # --demo-ports can still override the file's node count.
         draft.origins["demo-nodes"] = Origin(Rank.ENVIRONMENT, str(spec.source), str(spec.nodes))
     if not draft.given_as_flag("demo-ports"):
         draft.settings = replace(draft.settings, demo_ports=())

@@ -47,6 +47,7 @@ def picture_of(graph: Graph, width: int, height: int) -> Picture:
     scale = _scale_of(graph, rows - rows_for_marks)
 
     line_labels = []
+    # A logarithmic y axis means a graph of latencies. The lines of any other graph are named only in the legend.
     if graph.y.log and width >= MIN_WIDTH_FOR_LINE_LABELS:
         line_labels = _line_end_labels(graph, scale)
     labels_width = max((cell_len(label.text) for label in line_labels), default=0)
@@ -126,6 +127,7 @@ def _layers_of_line(line: Line, in_cells: Callable[[Point], Point]) -> Iterator[
         case _:
             marker = "hd" if line.role == _HEAVY_LINE_ROLE else ""  # plotext's half blocks, or Braille dots
             yield Layer("line", line.role, points, marker)
+            # A terminal shows no tooltips. But as in the HTML report, the points that have one are marked with a dot.
             if line.tooltips:
                 yield Layer("points", line.role, points, "●")
 
@@ -150,12 +152,13 @@ def _bar_tops(corners: Sequence[tuple[Point, Point]]) -> list[Point | None]:
 def _line_end_labels(graph: Graph, scale: RowScale) -> list[_LineLabel]:
     """Return the lines' names for the right edge, each in a row of its own, as near as possible to its line's end."""
     ends = []
+    # The sort below is stable. So if lines end at the same value, the later one (p99 after p50) gets the higher row.
     for line in reversed(graph.lines):
         if line.name and line.kind == "line" and any(line.points):
             _, last_value = max(filter(None, line.points))
             ends.append((last_value, line))
     ends.sort(key=lambda end: -end[0])  # from the top down
-    ends = ends[-scale.rows :]
+    ends = ends[-scale.rows :]  # with more lines than rows, the highest lines get no label
 
     labels = []
     row = scale.rows

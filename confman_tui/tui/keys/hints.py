@@ -1,4 +1,8 @@
-"""Builds the key bar's entries: the keys that are available now, with their labels."""
+"""Builds the key bar's entries: the keys that are available now, with their labels.
+
+Each entry has a rank, and a lower rank is more important: a narrow key bar drops the highest ranks first, so 0 stays
+longest. Only the order of the numbers matters, except that an action of `RARE_RANK` or more is never shown.
+"""
 
 from __future__ import annotations
 
@@ -94,7 +98,7 @@ class KeyHint:
 
 
 def _rank_now(action: Action, context: KeyContext) -> int:
-    """Return the action's rank in the key bar, which is higher if the user is likely to need it next."""
+    """Return the action's rank in the key bar, which is lower if the user is likely to need the action next."""
     if (action.id == "hold" and context.frozen) or (action.id == "details" and context.opens_endpoints):
         return 0
     if context.focused_pane is not None:
@@ -105,10 +109,15 @@ def _rank_now(action: Action, context: KeyContext) -> int:
 
 
 def _rank_without_focus(action: Action, context: KeyContext) -> int:
+    """Return the action's rank from the key table, unless the situation makes the action more or less useful.
+
+    Rank 1 is for a key that opens something that there now is to see: a result, failures or a comparison. Rank 3 is
+    for the other ways to the results and graphs, and rank 5 for keys that can give way to those.
+    """
     state = context.state
     match action.id:
         case "zoom_in" | "back" if state.watch_summary is not None:
-            return RARE_RANK - 1
+            return RARE_RANK - 1  # read-only monitoring shows them if there is room left
         case "search" | "maximise" if context.log_shown:
             return RARE_RANK  # they are in the log's border
         case "filter" if not context.log_shown:
@@ -150,36 +159,41 @@ def available_key_hints(
     table: KeyTable = DASHBOARD_KEYS,
     why_not: AvailabilityCheck = why_unavailable,
 ) -> tuple[KeyHint, ...]:
-    grouped = {action: ids for ids, _ in table.groups for action in ids}
-    caption = dict(table.groups)
-    if context.state.rate is None:
-        caption["rate_down", "rate_up"] = "users"
-    done: set[tuple[str, ...]] = set()
+    """Return the key bar's entries from left to right.
+
+    The actions of a group, such as zooming in and out, share one entry with all their keys. The group's first action
+    that is offered determines the entry's place, rank and tooltip.
+    """
+    group_by_action = {action: group for group, _ in table.groups for action in group}
+    label_by_group = dict(table.groups)
+    if context.state.rate is None:  # in a closed loop, the same keys change the number of users
+        label_by_group["rate_down", "rate_up"] = "users"
+    offered_groups: set[tuple[str, ...]] = set()
     offered = []
     for action in table.actions:
-        if grouped.get(action.id) in done:
+        if group_by_action.get(action.id) in offered_groups:
             continue
         rank = _rank_now(action, context)
         if rank >= RARE_RANK or keymap.get(action.id) == "" or why_not(action.id, context) is not None:
             continue
         if not _is_worth_offering(action, context):
             continue
-        ids = grouped.get(action.id)
-        if ids is None:
+        group = group_by_action.get(action.id)
+        if group is None:
             key = table.shown_key(action.id, keymap)
             offered.append(KeyHint(key, key_bar_label(action, context), rank, action.id, action.help))
         else:
-            done.add(ids)
+            offered_groups.add(group)
             keys = [
-                table.shown_key(one, keymap)
-                for one in ids
-                if one.removeprefix(RUN_ACTION_PREFIX) not in context.state.unsupported
+                table.shown_key(action_id, keymap)
+                for action_id in group
+                if action_id.removeprefix(RUN_ACTION_PREFIX) not in context.state.unsupported
             ]
-            click = ids[0] if why_not(ids[0], context) is None else ids[1]
-            if ids[0].startswith(RUN_ACTION_PREFIX):
-                click = CHOOSE_RUN
-            second = table.by_id[ids[1]] if len(ids) == 2 else None
-            offered.append(KeyHint(_join_keys(keys), caption[ids], rank, click, action.help, second=second))
+            on_click = group[0] if why_not(group[0], context) is None else group[1]
+            if group[0].startswith(RUN_ACTION_PREFIX):
+                on_click = CHOOSE_RUN
+            second = table.by_id[group[1]] if len(group) == 2 else None
+            offered.append(KeyHint(_join_keys(keys), label_by_group[group], rank, on_click, action.help, second=second))
     return _with_pane_keys(offered, context)
 
 

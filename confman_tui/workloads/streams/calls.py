@@ -28,6 +28,8 @@ RETRY_DELAY_S = 0.1
 
 def stream_connections(watchers: int, leases: int) -> int:
     """Return the max number of connections that watchers and lease holders open to one node, even with timeouts."""
+    # Each watcher keeps one open. The requests count twice, to allow for those that have timed out: a node may count
+    # their connections while new requests have already taken their places.
     return watchers + 2 * MAX_REQUESTS_IN_FLIGHT if watchers or leases else 0
 
 
@@ -40,8 +42,11 @@ async def send_call(client: ClusterClient, node: str, call: Call[_T], max_respon
             try:
                 request = call.send(CallResponse(response.status, response.body))
             except MALFORMED:
+                # A call raises one of these for any response that it can't use, including a well-formed error such as
+                # a 403. So the response itself has to tell what went wrong.
                 error = error_of(response, node, client.system)
                 if isinstance(error, KeyReadOnlyError) and request.path.startswith("/v1/session/"):
+                    # Consul's leases are sessions, which need a permission of their own.
                     error = KeyReadOnlyError(f"{response.status} from {node}: the token needs session:write")
                 raise error from None
     except StopIteration as done:

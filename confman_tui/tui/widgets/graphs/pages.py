@@ -2,6 +2,10 @@
 
 `GraphPages.plots` lists the graphs that have something to show, and `GraphPages.pages` cuts that list into pages of
 as many graphs as fit. With room for two, the pages are (throughput, latency), (throughput, heartbeats) and so on.
+
+Two kinds of graphs have "health" in their names. The `HealthPlot`, also called the ping graph, shows how long the
+nodes take to respond to health checks. The graphs of `MetricSource.HEALTH` show values that the members report about
+themselves, and are offered only in read-only monitoring.
 """
 
 from __future__ import annotations
@@ -52,7 +56,11 @@ class GraphPages:
         self.latency.p99 = f"p99 {fields['p99']} ms" if has_numbers else ""
 
     def find_data(self, frame: Frame, live: Frame) -> None:
-        """Find out which graphs have something to show. ``frame`` differs from ``live`` while the view is frozen."""
+        """Find out which graphs have something to show.
+
+        ``frame`` is the data on the screen, and ``live`` is the newest data. They are the same unless the user has
+        frozen the view. The graphs of the nodes' processes and Prometheus metrics are offered according to ``live``.
+        """
         self._find_reported_metrics(frame, live)
         streams = tuple(self._stream_plots[graph] for graph in frame.history.stream_graphs)
         if streams != self._active_stream_plots:
@@ -71,24 +79,25 @@ class GraphPages:
                 self._reported.add(self._commits)
         for plot in self._metric_plots:
             if plot.metric.source is MetricSource.PROCESS and not usage:
+                # No node is measured on this machine. A measured node that is down would still be in `usage`.
                 self._reported.discard(plot)
             elif plot.has_value(latest) or plot.metric.name == "memory_bytes":
-                # The memory graph needs no value, so that it is also offered while all nodes are down.
+                # If the nodes are measured, the memory graph is offered even while all are down and have no value.
                 self._reported.add(plot)
 
     @property
     def plots(self) -> tuple[TimePlot, ...]:
         """All graphs that have something to show, the most important first."""
         reported = [plot for plot in self._metric_plots if plot in self._reported]
-        of_health = [plot for plot in reported if plot.metric.source is MetricSource.HEALTH]
+        of_members = [plot for plot in reported if plot.metric.source is MetricSource.HEALTH]
 
         plots: list[TimePlot] = []
         if self._read_only:
             if self._commits in self._reported:
                 plots.append(self._commits)
-            plots += [plot for plot in of_health if plot.graph.precedes_ping]
+            plots += [plot for plot in of_members if plot.graph.precedes_ping]
             plots.append(self._ping)
-            plots += [plot for plot in of_health if not plot.graph.precedes_ping]
+            plots += [plot for plot in of_members if not plot.graph.precedes_ping]
         elif self.has_menu_page:
             plots.append(self._ping)
         else:
@@ -98,7 +107,7 @@ class GraphPages:
 
         if self._has_node_metrics:
             plots.append(self.heartbeats)
-        plots += [plot for plot in reported if plot not in of_health]
+        plots += [plot for plot in reported if plot not in of_members]
         return tuple(plots)
 
     @property
