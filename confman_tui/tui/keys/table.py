@@ -81,7 +81,7 @@ def _scenario_action(scenario: Scenario) -> Action:
         id=f"{RUN_ACTION_PREFIX}{scenario.name}",
         key=scenario.key,
         label=f"run {scenario.name}",
-        help=f"Run {scenario.name}: {describe_load(scenario)}",
+        help=f"Run {scenario.name}: {describe_mix(scenario)}",
         rank=1,
         textual_action=f"run({scenario.name!r})",
     )
