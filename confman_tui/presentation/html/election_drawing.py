@@ -36,7 +36,7 @@ _STATE_ROLES = {
     LaneState.DOWN: "state-refused",
     LaneState.UNRESPONSIVE: "state-silent",
     LaneState.CUT_OFF: "cut-off",
-    LaneState.WRITES: "writes",
+    LaneState.WRITES: "lane-writes",
     LaneState.NO_WRITES: "no-writes",
     LaneState.UNKNOWN: "state-unknown",
 }

@@ -81,8 +81,9 @@ COLOUR_BY_ROLE = {
     "gap": "#dc4543",
     "violation": "#e0202a",
     "election": "#3c6abd",
-    "writes": "#5392cd",
-    "reads": "#1bb69c",
+    "writes": "#1bb69c",
+    "reads": "#5392cd",
+    "lane-writes": "#5392cd",  # in an election's lanes, green is the leader
     "ok": "#5392cd",
     "all": "#5392cd",
     "after": "#1a8fe3",

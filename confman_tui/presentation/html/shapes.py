@@ -58,11 +58,12 @@ _TILES = (
 _TEXTURE_SHAPES = tuple((tile, size) for size in (7, 12) for tile in _TILES)
 _TEXTURES = {
     role: shape
-    for roles in (list(CAUSES)[1:], [*STATES, "writes"], list(PHASES)[1:], ["before"], ["context"])
+    for roles in (list(CAUSES)[1:], STATES, list(PHASES)[1:], ["before"], ["context"])
     for role, shape in zip(roles, _TEXTURE_SHAPES, strict=False)
 }
 _TEXTURES["gap"] = _TEXTURES["no-writes"]
 _TEXTURES["writes"] = _TEXTURES["state-elected"]  # which no picture has beside it
+_TEXTURES["lane-writes"] = _TEXTURES["writes"]
 
 
 def texture_definitions() -> Markup:

@@ -90,8 +90,8 @@ def graph_of(lines):
 
 
 def test_series_that_look_alike_are_found():
-    lines = [Line(role, role, [(0, 0), (1, 1)]) for role in ("writes", "after", "p95")]
-    assert confusable(report_with(graphs=(graph_of(lines),))) == {("writes", "after")}
+    lines = [Line(role, role, [(0, 0), (1, 1)]) for role in ("ok", "after", "p95")]
+    assert confusable(report_with(graphs=(graph_of(lines),))) == {("ok", "after")}
 
 
 @pytest.mark.heavy
@@ -141,6 +141,11 @@ def test_no_failure_is_green_or_blue_and_in_the_dashboard_each_is_red():
     assert [role for role, shade in palette.CAUSES.items() if 65 < hue_of(shade) < 250] == []
     shades = {role_colors(dark)[role] for role in CAUSE_ROLES.values() for dark in (True, False)}
     assert [shade for shade in shades if 22 < hue_of(shade) <= 310] == []
+
+
+@pytest.mark.parametrize("role", ["writes", "reads"])
+def test_writes_and_reads_have_the_hues_of_the_dashboard(role):
+    assert hue_of(palette.COLOUR_BY_ROLE[role]) == pytest.approx(hue_of(role_colors()[role]), abs=10)
 
 
 def test_each_colour_shows_on_both_backgrounds():
