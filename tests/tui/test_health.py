@@ -5,13 +5,13 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.clients.metrics.activity import Durations, HealthMetrics, NodeActivity, NodeScrape
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.presentation.tables.health_tables import findings_history_table
-from confman_tui.session.events import ClusterChanged, Event, FactObserved, Phase, PhaseChanged
+from confman_tui.session.events import ClusterChanged, Event, FactObserved, MetricsScraped, Phase, PhaseChanged
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Alarm, Vitals
@@ -22,6 +22,7 @@ from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply
 from confman_tui.tui.time_series.store import History
+from confman_tui.tui.widgets.cards import NodeCard
 from tests.support.health import URLS, poll_of, view_of
 from tests.support.screen import open_screen
 
@@ -179,3 +180,22 @@ def test_the_node_view_marks_a_slow_disk_only_on_its_own_node():
         marked += [(url, cell.name) for group in groups for cell in group if "▲" in cell.value]
 
     assert marked == [(URLS[2], "fsync p99")]
+
+
+@pytest.mark.heavy
+async def test_a_card_that_warns_of_slow_fsyncs_does_not_show_a_fast_mean(tmp_path):
+    async with open_screen(tmp_path, (200, 50)) as board:
+        now = board.clock.now
+        events: list[Event] = [ClusterChanged(view_of("Lff", now), 0.0005)]
+        monitor = HealthMonitor(HealthTracker(LIMITS), events.append)
+        activity = NodeActivity(now - 2, now, flushes=Durations(10, 6.0, 0.5, 1.0))
+        for url, p99_ms in zip(URLS, (2.0, 2.0, 40.0), strict=False):
+            scrape = NodeScrape(url, now, activity=activity, health=HealthMetrics(p99_ms, 50, p99_ms, 2**31))
+            monitor.tracker.record_scrape(scrape)
+            events.append(MetricsScraped(scrape))
+        monitor.refresh(view_of("Lff", now))
+        await board.emit(*events)
+        await board.drawn()
+        cards = [card.render().plain for card in board.app.dashboard.query(NodeCard)]
+    said = [("slow fsync" in card, "fsync 0.6 ms" in card) for card in cards]
+    assert said == [(False, True), (False, True), (True, False)]

@@ -138,6 +138,11 @@ def _health_of(frame: Frame, node: str) -> tuple[MemberHealth | None, set[Proble
     return member, {finding.kind for finding in health.findings if finding.member == member.name}
 
 
+def has_slow_fsync(frame: Frame, node: str) -> bool:
+    _, problems = _health_of(frame, node)
+    return Problem.SLOW_FSYNC in problems
+
+
 def problem_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     """Return what is wrong with a node besides its state, the worst first."""
     member, problems = _health_of(frame, node)
@@ -248,8 +253,13 @@ def last_fault_part(frame: Frame, node: str, theme: ThemeStyles) -> Part:
     return Part(text, style, rank=PartRank.SUPPORTING, short=f"{glyph} {short_word}")
 
 
-def metrics_line(history: MetricsHistory, node: str, now: float, width: int, theme: ThemeStyles) -> Content | None:
-    """Return the node's own recent metrics, or why it has none; None if there is nothing to say."""
+def metrics_line(
+    history: MetricsHistory, node: str, now: float, width: int, theme: ThemeStyles, *, without_fsync: bool = False
+) -> Content | None:
+    """Return the node's own recent metrics, or why it has none; None if there is nothing to say.
+
+    ``without_fsync`` is for a card that warns of slow fsyncs. It does so by a minute's p99, which the mean of the
+    last seconds would seem to contradict."""
     latest = history.latest(node)
     if latest is None:
         return None
@@ -264,8 +274,9 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, the
     parts = [
         _durations_part("heartbeat", activity.heartbeats, theme, rank=PartRank.ESSENTIAL),
         _durations_part("apply", activity.applies, theme, rank=apply_rank),
-        _durations_part("fsync", activity.flushes, theme, rank=PartRank.SECONDARY),
     ]
+    if not without_fsync or activity.flushes.slowest_over_ms >= SLOW_MS:
+        parts.append(_durations_part("fsync", activity.flushes, theme, rank=PartRank.SECONDARY))
     if activity.pending:
         parts.append(Part(f"{activity.pending} pending", theme.dim, rank=PartRank.EXTRA))
     if activity.to_candidate:

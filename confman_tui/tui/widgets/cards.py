@@ -33,6 +33,7 @@ from confman_tui.tui.widgets.card_parts import (
     cpu_and_ping_line,
     cpu_text,
     failure_text,
+    has_slow_fsync,
     has_unknown_role,
     last_fault_part,
     metrics_line,
@@ -193,7 +194,8 @@ class NodeCard(Lines):
         elif fault and height == 3:
             details = [ping, fault]
         else:
-            metrics = metrics_line(frame.history.metrics, self.node, frame.now, width, theme)
+            is_warned = has_slow_fsync(frame, self.node)
+            metrics = metrics_line(frame.history.metrics, self.node, frame.now, width, theme, without_fsync=is_warned)
             details = [line for line in (ping, metrics, fault) if line is not None]
         return [status, *details, Content("")][:height]
 
