@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import date, datetime
 from enum import StrEnum
 from functools import partial
 
@@ -130,7 +130,7 @@ def _marker_without_saved_state(manifest: Manifest) -> RunMarker:
 
 @dataclass(frozen=True, slots=True)
 class RunColumn:
-    """A table column. If the table does not fit, the column with the highest ``drop_priority`` is dropped first."""
+    """A table column. If the table does not fit, those with a low ``drop_priority`` are kept."""
 
     title: str
     width: int
@@ -146,14 +146,17 @@ class RunColumn:
 _NO_VALUE = float("-inf")
 
 
-_TIME_FORMATS_BY_WIDTH = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 0: "%m-%d %H:%M"}
+_TIME_FORMATS_BY_WIDTH = {19: "%Y-%m-%d %H:%M:%S", 14: "%m-%d %H:%M:%S", 11: "%m-%d %H:%M"}
+_DAY_AND_MINUTE_WIDTH = 11
 
 
 def _start_time_text(row: RunRow, width: int) -> str:
+    """Return the longest form that fits. The shortest is the time of today's runs, and the day of older ones."""
     if row.manifest is None:
         return numbers.UNKNOWN_TEXT
     moment = datetime.fromtimestamp(row.manifest.started)
-    form = next(form for cells, form in _TIME_FORMATS_BY_WIDTH.items() if width >= cells)
+    shortest = "%H:%M" if moment.date() == date.today() else "%m-%d"
+    form = next((form for cells, form in _TIME_FORMATS_BY_WIDTH.items() if width >= cells), shortest)
     return f"{moment:{form}}"
 
 
@@ -162,7 +165,12 @@ def _label_cell(row: RunRow, width: int) -> str:
 
 
 def _cluster_cell(row: RunRow, width: int) -> str:
-    return fit(clean(row.manifest.cluster.name, 200), width) if row.manifest is not None else ""
+    if row.manifest is None:
+        return ""
+    name = row.manifest.cluster.name
+    if name.startswith(("127.0.0.1:", "localhost:")):
+        name = name[name.index(":") :]  # the port, as on a node's card
+    return fit(clean(name, 200), width)
 
 
 def _run_name(row: RunRow, width: int) -> str:
@@ -175,7 +183,8 @@ def _run_name(row: RunRow, width: int) -> str:
         arrow = "▾" if row.is_expanded else "▸"
         commit = clean(run.git_commit[:7]) if row.suite is not None else ""
         detail = commit or f"({row.step_count})"
-        return fit(f"{arrow} {name} {detail}", width)
+        whole = f"{arrow} {name} {detail}"
+        return whole if cell_len(whole) <= width else fit(f"{arrow} {name}", width)
 
     if row.series is not None:  # below an expanded row
         if run.suite:
@@ -206,13 +215,22 @@ def _metric_column(title: str, width: int, drop_priority: int) -> RunColumn:
     return RunColumn(title, width, drop_priority, cell_text, sort_key)
 
 
-def _p50_cell(row: RunRow, width: int) -> str:
+def _p50_cell(row: RunRow, _: int) -> str:
     if row.suite is None:
         return "" if row.manifest is None else metric_text(row.manifest, P50_COLUMN)
-    text = suite_p50_text(row.suite)
-    return text if cell_len(text) <= width else suite_p50_text(row.suite, short=True)
+    return suite_p50_text(row.suite, short=True)
 
 
+def _p50_cell_among_unlike_suites(row: RunRow, width: int) -> str:
+    """Keep ``w`` and ``r`` for the default scenarios. Any other suite names the scenario of its first p50, so that it
+    does not look comparable."""
+    latencies = [] if row.suite is None else list(row.suite.latencies)
+    if all(latency.scenario in _DEFAULT_P50_SCENARIOS for latency in latencies):
+        return _p50_cell(row, width)
+    return f"{clean(latencies[0].scenario, 40)} {numbers.milliseconds(latencies[0].p50_us)}"
+
+
+_DEFAULT_P50_SCENARIOS = ("write-1u", "read-1u")
 _text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)
 MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
@@ -220,72 +238,82 @@ COLUMNS: tuple[RunColumn, ...] = (
     RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left_aligned=True),
     _text_column("label", 10, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
     _text_column("scenario", 15, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
-    _text_column("cluster", 8, 9, _cluster_cell, lambda row: _cluster_cell(row, 200)),
+    _text_column("cluster", 8, 2, _cluster_cell, lambda row: _cluster_cell(row, 200)),
     _metric_column("req/s", 7, 1),
     replace(_metric_column(P50_COLUMN, 7, 1), cell_text=_p50_cell),
     _metric_column("p99 ms", 7, 5),
-    _metric_column("failed", 7, 3),
+    _metric_column("failed", 7, 7),
     _metric_column("elections", 9, 10),
     _metric_column("downtime", 9, 6),
-    _metric_column("lost", 5, 2),
+    _metric_column("lost", 5, 3),
     _text_column("verdict", 22, 4, _verdict_cell, lambda row: row.verdict),
 )
 COLUMNS_BY_TITLE = {column.title: column for column in COLUMNS}
-_TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
-_MIN_WIDTHS = {"when": 11, "verdict": 12}
-"""The columns that can be narrowed; a name is shown whole or not at all."""
+_MIN_WIDTHS = {"when": 5, "verdict": 24, "cluster": 16, "label": 16}
+"""The columns that can be narrowed, and how far."""
 _MAX_TEXT_WIDTH = 80
+_EMPTY_CELLS = frozenset({"", numbers.UNKNOWN_TEXT})
+_UNREMARKABLE_PRIORITY = 9
+"""That of a count that is zero in every row, and of the cluster if there is only one."""
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
-    """Return (column, width) of the columns that fit. Time, verdict and p50 narrow before columns are dropped."""
-    full = _full_widths(rows)
-    widths = {title: min(cells, _MIN_WIDTHS.get(title, cells)) for title, cells in full.items()}
-    suites = [row.suite for row in rows if row.suite is not None]
-    # A suite's p50 cell names its scenarios. The short form omits them, so it needs all suites to have the same ones.
-    if shared_p50_sources(suites):
-        widths[P50_COLUMN] = _p50_width(suites, short=True)
-
-    def spare() -> int:
-        return width - MARKER_COLUMN_WIDTH - sum(cells + 1 for cells in widths.values())
-
-    while len(widths) > 1 and spare() < 0:
-        del widths[max(widths, key=_drop_rank)]
-
-    # Give what is left back to the narrowed columns, and then to the label.
-    if P50_COLUMN in widths and full[P50_COLUMN] <= widths[P50_COLUMN] + spare():
-        widths[P50_COLUMN] = full[P50_COLUMN]
-    if "verdict" in widths:
-        widths["verdict"] = min(full["verdict"], widths["verdict"] + spare())
-    room_for_time = widths["when"] + spare()
-    for format_width in _TIME_FORMATS_BY_WIDTH:  # part of a time would be useless
-        if widths["when"] < format_width <= room_for_time:
-            widths["when"] = format_width
-    if "label" in widths:
-        widths["label"] += min(spare(), 40)
-    return [(column, widths[column.title]) for column in COLUMNS if column.title in widths]
-
-
-def _drop_rank(title: str) -> tuple[int, bool]:
-    """Among columns of one priority, the scenario is dropped last."""
-    return COLUMNS_BY_TITLE[title].drop_priority, title != "scenario"
-
-
-def _full_widths(rows: Sequence[RunRow]) -> dict[str, int]:
-    """Return the width in which each column shows all of its cells, by title."""
-    widths = {column.title: column.width for column in COLUMNS}
+    """Return (column, width) of the columns that fit, without those that are empty in all ``rows``."""
+    candidates = {column.title: column for column in _columns_fitted_to(rows)}
+    min_widths = {
+        title: min(column.width, _MIN_WIDTHS.get(title, column.width)) for title, column in candidates.items()
+    }
     if rows:
-        for title in _TEXT_COLUMNS:
-            cell_text = COLUMNS_BY_TITLE[title].cell_text
-            widest_cell = max(cell_len(cell_text(row, _MAX_TEXT_WIDTH)) for row in rows)
-            widths[title] = max(len(title) + 1, widest_cell)
-    widths[P50_COLUMN] = _p50_width([row.suite for row in rows if row.suite is not None], short=False)
-    return widths
+        min_widths["scenario"] = _min_name_width(rows)
+
+    widths: dict[str, int] = {}
+    spare = width - MARKER_COLUMN_WIDTH
+    for column in sorted(candidates.values(), key=lambda column: column.drop_priority):
+        needed = min_widths[column.title] + 1
+        if needed <= spare or not widths:
+            widths[column.title] = min_widths[column.title]
+            spare -= needed
+
+    # Give what is left back to the narrowed columns. The time gets its seconds and year only if no column is missing.
+    for title in ("scenario", "verdict", "cluster", "label"):
+        if title in widths:
+            extra = max(min(candidates[title].width - widths[title], spare), 0)
+            widths[title] += extra
+            spare -= extra
+    room_for_time = widths["when"] + spare
+    if len(widths) < len(candidates):
+        room_for_time = min(room_for_time, _DAY_AND_MINUTE_WIDTH)
+    widths["when"] = next((cells for cells in _TIME_FORMATS_BY_WIDTH if cells <= room_for_time), widths["when"])
+    return [(column, widths[title]) for title, column in candidates.items() if title in widths]
 
 
-def _p50_width(suites: Sequence[Suite], *, short: bool) -> int:
-    suite_widths = [cell_len(suite_p50_text(suite, short=short)) for suite in suites]
-    return max([COLUMNS_BY_TITLE[P50_COLUMN].width, *suite_widths])
+def _min_name_width(rows: Sequence[RunRow]) -> int:
+    """Return the width for whole names, without the number of steps or the commit that follows some."""
+    widths = [len("scenario")]
+    for row in rows:
+        name = _run_name(row, _MAX_TEXT_WIDTH)
+        widths.append(cell_len(name.rpartition(" ")[0] if row.step_count else name))
+    return max(widths)
+
+
+def _columns_fitted_to(rows: Sequence[RunRow]) -> list[RunColumn]:
+    """Return the columns that have a value in these rows, each as wide as its widest cell."""
+    if not rows:
+        return list(COLUMNS)
+    are_suites_alike = bool(shared_p50_sources(row.suite for row in rows if row.suite is not None))
+    fitted = []
+    for column in COLUMNS:
+        cell_text = column.cell_text
+        if column.title == P50_COLUMN and not are_suites_alike:
+            cell_text = _p50_cell_among_unlike_suites
+        texts = {cell_text(row, _MAX_TEXT_WIDTH) for row in rows} - _EMPTY_CELLS
+        if not texts and column.title != "when":
+            continue
+        is_unremarkable = texts == {"0"} or (column.title == "cluster" and len(texts) == 1)
+        priority = max(column.drop_priority, _UNREMARKABLE_PRIORITY) if is_unremarkable else column.drop_priority
+        widest = max(map(cell_len, [column.title, *texts]))
+        fitted.append(replace(column, width=widest, drop_priority=priority, cell_text=cell_text))
+    return fitted
 
 
 @dataclass(frozen=True, slots=True)
@@ -379,7 +407,8 @@ def details_line(row: RunRow) -> str:
         contents = numbers.counted(len(row.suite.last_repeats), "scenario")
         if row.suite.latencies:
             contents = f"p50 ms: {suite_p50_text(row.suite)} · {contents}"
-    pieces = [contents, run.label, run.cluster.name]
+    verdict = "" if row.marker is RunMarker.PASSED else row.verdict  # a narrow table has no room for it
+    pieces = [verdict, contents, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:
         pieces.append(numbers.counted(metrics.elections, "election", grouped=False))

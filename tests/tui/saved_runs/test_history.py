@@ -354,5 +354,5 @@ async def test_a_search_is_one_row_that_the_arrows_open_and_close(tmp_path):
         await board.press("down", "down", "left")
         assert shown_ids(screen) == [search.id]
         assert screen.table.run_at_cursor.id == search.id
-    widths = {column.title: cells for column, cells in columns_for(57, screen.table.listed_rows)}
+    widths = {column.title: cells for column, cells in columns_for(115, screen.table.listed_rows)}
     assert widths["scenario"] == len("▸ write-10u-capacity (2)")

@@ -3,10 +3,11 @@
 from itertools import pairwise
 
 import pytest
+from msgspec.structs import replace
 from rich.cells import cell_len
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.results.manifest import Manifest, ManifestMetrics
+from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import Suite
 from confman_tui.settings.scenarios import by_name
@@ -69,7 +70,7 @@ def test_the_columns_fit_and_the_widest_screen_has_all(width):
 
 
 def test_the_smallest_screen_still_says_when_what_and_how_fast():
-    titles = [column.title for column, _ in columns_for(56)]
+    titles = [column.title for column, _ in columns_for(56, [row(metrics=replace(GOOD, p50_us=900))])]
     assert titles[:4] == ["when", "scenario", "req/s", "p50 ms"]
 
 
@@ -92,17 +93,44 @@ def test_a_suite_has_no_single_speed_but_the_p50_of_writes_and_of_reads():
         suite_row("old", {"write-1u": 2_000, "read-1u": 900}),
         suite_row("new", {"write-1u": 16_000, "read-1u": 500}),
     ]
-    assert speed_cells(196, rows) == [
-        ["-", "write-1u 2.00, read-1u 0.90", "-"],
-        ["-", "write-1u 16.0, read-1u 0.50", "-"],
-    ]
-    assert [cells[1] for cells in speed_cells(76, rows)] == ["w 2.00, r 0.90", "w 16.0, r 0.50"]
+    assert speed_cells(76, rows) == speed_cells(196, rows) == [["w 2.00, r 0.90"], ["w 16.0, r 0.50"]]
     assert "p50 ms: write-1u 16.0, read-1u 0.50" in details_line(rows[1])
 
 
-def test_suites_of_different_scenarios_name_them_on_a_narrow_screen_too():
-    rows = [suite_row("old", {"write-1u": 2_000, "read-1u": 900}), suite_row("new", {"write-10u": 3_000})]
-    assert [cells[1] for cells in speed_cells(76, rows)] == ["write-1u 2.00, read-1u 0.90", "write-10u 3.00"]
+def test_a_suite_of_other_scenarios_names_one_and_does_not_look_comparable():
+    rows = [
+        suite_row("old", {"write-1u": 2_000, "read-1u": 900}),
+        suite_row("new", {"write-10u": 3_000, "read-10u": 1_000}),
+    ]
+    assert speed_cells(196, rows) == [["w 2.00, r 0.90"], ["write-10u 3.00"]]
+    assert "p50 ms: write-10u 3.00, read-10u 1.00" in details_line(rows[1])
+
+
+def cells_by_title(width, rows):
+    return {column.title: [column.cell_text(one, cells) for one in rows] for column, cells in columns_for(width, rows)}
+
+
+@pytest.mark.parametrize("width", [75, 115])
+def test_verdict_and_cluster_are_whole_and_an_empty_column_is_left_out(width):
+    busy = ManifestMetrics(rps=9.0, p50_us=900, verdict="generator-bound", bottleneck=Bottleneck.OTHER_PROGRAMS)
+    rows = [
+        row(metrics=GOOD, cluster=ClusterInfo(demo=True)),
+        row(metrics=busy, cluster=ClusterInfo(nodes=("http://127.0.0.1:2379",))),
+    ]
+    cells = cells_by_title(width, rows)
+    assert cells["verdict"] == ["passed", "this machine is busy"]
+    assert cells["cluster"] == ["demo", ":2379"]
+    assert "label" not in cells
+    assert "this machine is busy" in details_line(rows[1])
+
+
+def test_the_time_has_no_seconds_while_a_column_is_missing():
+    rows = [row(metrics=GOOD, label="before the fix")]
+    all_titles = cells_by_title(200, rows).keys()
+    for width in range(30, 130):
+        cells = cells_by_title(width, rows)
+        assert cells.keys() == all_titles or cells["when"][0].count(":") < 2
+        assert MARKER_COLUMN_WIDTH + sum(used + 1 for _, used in columns_for(width, rows)) <= width
 
 
 def test_each_column_sorts_and_what_is_not_known_comes_last():
