@@ -67,7 +67,7 @@ class NodeMeter:
             return NodeUsage(self._node, None, self._disk_bytes)
         self._find_processes(pid, at_once=exactly)
         self._find_addresses()
-        return NodeUsage(self._node, self._memory_bytes(), self._disk_bytes)
+        return NodeUsage(self._node, self._memory_bytes(), self._disk_bytes, pid)
 
     def _find_processes(self, pid: int, *, at_once: bool) -> None:
         """Search less often as the node gets older, since a search reads about every process of the machine."""

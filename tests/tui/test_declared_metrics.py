@@ -83,8 +83,10 @@ async def test_each_label_is_in_the_node_view(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
         await board.emit(MetricsScraped(scraped(SCRAPED_METRICS.values(), board.clock.now - 2)))
         await board.press("tab", "enter")
-        shown = " ".join(board.text().replace("▲", "").split())
+        shown = " ".join(board.text().replace("▲", "").replace("─", "").replace("⠒", "").split())
         for metric in SCRAPED_METRICS.values():
             value = metric.format(16 if metric.source is MetricSource.GAUGE else 6)
             text = f"{metric.label} {'3.0 ms' if metric.source is MetricSource.TIMING else value}"
+            if metric.name in ("applies", "flushes"):  # these have a graph instead
+                text = f"{metric.label} time · ms, log mean 3 "
             assert not metric.label or text in shown

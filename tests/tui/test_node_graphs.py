@@ -9,6 +9,9 @@ from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
 from confman_tui.core.sizes import MB
 from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, MetricsScraped, NodesSampled
+from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
+from confman_tui.tui.charts.ticks import RowScale
+from confman_tui.tui.time_series.nodes import NodeStore
 from confman_tui.tui.time_series.snapshots import MAX_SNAPSHOTS_PER_NODE, SnapshotStore
 from tests.support import screen_story
 from tests.support.screen import open_screen
@@ -52,16 +55,18 @@ async def test_two_keys_show_whether_memory_came_back_and_the_longest_snapshot(t
         await use_for_two_seconds(board, 310, LoggedSnapshot(A, now, 4.33, 127 * MB), LoggedSnapshot(A, now + 2, 0.1))
         board.clock.now += 20
         await use_for_two_seconds(board, 150)
+        board.clock.now += 0.9  # the next reading is due
         await board.press("tab", "enter")
         await board.drawn()
         wanted = (
-            "memory · MB max 310 before the first run 140 in use 150",
+            "memory · MB +10.0 since before the load in use 150",
             "CPU · % of a core in use 37",
             "snapshots 2 · longest 4.33 s, 127 MB · election timeout from 1 s",
             "snapshot time",
             *(("apply 2.5 fsync 7",) if size != (200, 50) else ("mean 2.5 max ≤ 10", "mean 7 max ≤ 10")),
         )
         assert [text for text in wanted if text not in words_of(board)] == [], board.text()
+        assert [text for text in ("150 MB", "37 %", "2.5 ms") if text in board.text()] == [], "the legends have these"
         assert "•" in board.text()
         assert "throughput" not in board.text()
 
@@ -73,13 +78,13 @@ async def test_what_a_node_has_not_reported_is_left_out(tmp_path):
         await use_for_two_seconds(board, 140, LoggedSnapshot(A, board.clock.now, 0.02), LoggedSnapshot(B, 0.0))
         await board.press("tab", "enter")
         await board.drawn()
-        assert "memory · MB max 140 in use 140" in words_of(board)
+        assert "memory · MB in use 140" in words_of(board)
         assert "longest 20 ms" in board.text()
         assert "election timeout" not in board.text()
         board.clock.now += 10
         await board.emit(NodesSampled(board.clock.now, (NodeUsage(A, None, None),)))
         await board.drawn()
-        assert "memory · MB max 140 last seen 140" in words_of(board)
+        assert "memory · MB last seen 140" in words_of(board)
         assert "only known" not in board.text()
         await board.press("right")
         assert "1 · duration unknown" in board.text()
@@ -87,6 +92,34 @@ async def test_what_a_node_has_not_reported_is_left_out(tmp_path):
             title for title in ("memory ·", "CPU ·", "apply", "fsync", "snapshot time") if title in board.text()
         ] == []
         assert "ping: " in board.text()
+
+
+@pytest.mark.parametrize(
+    "restart",
+    [[NodeUsage(A, 50, None, pid=2)], [NodeUsage(A, None, None), NodeUsage(A, 50, None, pid=1)]],
+    ids=["between two readings", "seen down"],
+)
+def test_memory_is_compared_only_within_one_process(restart):
+    store = NodeStore()
+    for memory_bytes in (40, 47):
+        store.add(NodesSampled(0.0, (NodeUsage(A, memory_bytes, None, pid=1),)))
+        store.begin_run()
+    assert store.memory_growth_bytes(A) == 7
+    for usage in restart:
+        store.add(NodesSampled(1.0, (usage,)))
+    assert store.memory_growth_bytes(A) is None
+    store.begin_run()
+    store.add(NodesSampled(2.0, (NodeUsage(A, 48, None, pid=restart[-1].pid),)))
+    assert store.memory_growth_bytes(A) == -2
+
+
+@pytest.mark.parametrize("rows", [MIN_GRAPH_ROWS - 1, 3, 6, 12])
+@pytest.mark.parametrize(("lowest", "highest"), [(34.7, 43.0), (52.1, 52.1), (1999.5, 2003.0)])
+def test_the_memory_axis_covers_its_values_and_starts_near_them(lowest, highest, rows):
+    scale = RowScale.linear_between(lowest, highest, rows)
+    assert lowest / 2 < scale.bottom <= lowest
+    assert scale.height(highest) <= rows
+    assert all(scale.height(float(label)) == pytest.approx(row) for row, label in scale.labels.items())
 
 
 def test_the_longest_snapshot_outlasts_the_bounded_history():

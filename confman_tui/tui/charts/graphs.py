@@ -73,6 +73,8 @@ class Plot:
     """Whether the values are milliseconds, on a logarithmic axis."""
     min_top: float = 1.0
     """A linear axis reaches at least this value, so that noise stays flat."""
+    starts_at_zero: bool = True
+    """Otherwise a linear axis starts just below the lowest value of the lines."""
     headline: str = ""
     """The graph's key value with its unit, which follows the title in bold."""
     gaps: ColumnGaps = ()

@@ -30,6 +30,8 @@ class PlotScale:
     def fit(self, plot: Plot, rows: int, now: float) -> RowScale:
         if plot.log_ms:
             return self._fit_logarithmic(plot, rows, now)
+        if not plot.starts_at_zero and (values := _nonzero_values(plot.lines)):
+            return RowScale.linear_between(min(values), max(values), rows)
         return self._fit_linear(plot, rows, now)
 
     def _fit_logarithmic(self, plot: Plot, rows: int, now: float) -> RowScale:

@@ -112,6 +112,25 @@ class RowScale:
         return cls(rows, log=False, bottom=0.0, per_row=per_row, labels=labels)
 
     @classmethod
+    def linear_between(cls, lowest: float, highest: float, rows: int) -> RowScale:
+        """Return an axis that covers the range, and starts at a tick at or below ``lowest``.
+
+        Example: 34.7 to 43 in 2 rows. That span needs 5 per row, but 2 such rows from 30 end at 40. So we try again
+        with the span from 30, which needs 10 per row.
+        """
+        span = max(highest - lowest, 1.0)
+        while True:
+            from_zero = cls.linear(span, rows)
+            rows_per_tick = min(filter(None, from_zero.labels), default=1)
+            step = from_zero.per_row * rows_per_tick
+            bottom = math.floor(lowest / step) * step
+            if highest - bottom <= max(rows * from_zero.per_row, span):
+                break
+            span = highest - bottom
+        labels = {row: f"{bottom + row * from_zero.per_row:.0f}" for row in from_zero.labels}
+        return cls(rows, log=False, bottom=bottom, per_row=from_zero.per_row, labels=labels)
+
+    @classmethod
     def logarithmic(cls, low_ms: float, high_ms: float, rows: int) -> RowScale:
         """Return the finest axis that covers the range, with ticks at 1, 10, 100 … or at 1, 3, 10, 30 …."""
         per_decade = _finest_rows_per_decade(low_ms, high_ms, rows)

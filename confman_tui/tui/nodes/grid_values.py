@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import Durations
@@ -53,8 +53,9 @@ class NodeValues:
         cpu = None if sample is None else sample.node_cpu.get(self._node)
         return NodeReadings(activity=activity, member=member, usage=state.node_usage.get(self._node), cpu=cpu)
 
-    def groups(self) -> list[list[NamedValue]]:
-        groups = (self._health(), self.requests(), self._metrics(GridGroup.RAFT), self._resources())
+    def groups(self, graphed: Collection[str] = ()) -> list[list[NamedValue]]:
+        """Return the grid's columns. Of the metrics named in ``graphed``, they have only a slow peak."""
+        groups = (self._health(), self.requests(), self._metrics(GridGroup.RAFT, graphed), self._resources(graphed))
         return [list(group) for group in groups]
 
     def _cell(self, name: str, value: str, *, is_problem: bool = False) -> NamedValue:
@@ -116,32 +117,38 @@ class NodeValues:
             if (requests := sample.of_node(self._node)) is not None:
                 yield self._cell("requests", "last second")
                 yield self._cell("req/s", f"{requests.ok / (sample.end - sample.start):,.0f}")
-                yield from self._latency_and_failures(requests.p50_us, requests.p99_us, requests.failed)
+                yield from self._latencies(requests.p50_us, requests.p99_us)
+                yield self._failed(requests.failed)
                 yield from self._wait(requests)
         elif state.running_row is None and (row := state.last_ended_row) is not None and row.result is not None:
             outcome = row.result.outcome
             if served := next((served for served in outcome.by_node if served.node == self._node), None):
                 yield self._cell("whole run", row.name)
                 yield self._cell("req/s", numbers.rate(outcome.rps_of(served)))
-                yield from self._latency_and_failures(served.p50_us, served.p99_us, served.failed)
+                yield from self._latencies(served.p50_us, served.p99_us)
+                listed_above = sum(group.count for group in row.failure_groups if group.node == self._node)
+                if not listed_above or listed_above != served.failed:
+                    yield self._failed(served.failed)
 
-    def _latency_and_failures(self, p50_us: int | None, p99_us: int | None, failed: int) -> Iterator[NamedValue]:
+    def _latencies(self, p50_us: int | None, p99_us: int | None) -> Iterator[NamedValue]:
         for name, microseconds in (("p50", p50_us), ("p99", p99_us)):
             yield self._cell(name, "—" if microseconds is None else f"{numbers.milliseconds(microseconds)} ms")
-        yield self._cell("failed", f"{failed:,}", is_problem=failed > 0)
+
+    def _failed(self, failed: int) -> NamedValue:
+        return self._cell("failed", f"{failed:,}", is_problem=failed > 0)
 
     def _wait(self, requests: NodeSample) -> Iterator[NamedValue]:
         if requests.is_hanging:
             yield self._cell("waiting", numbers.short_seconds(requests.waiting_s), is_problem=True)
 
-    def _metrics(self, group: GridGroup) -> Iterator[NamedValue]:
+    def _metrics(self, group: GridGroup, graphed: Collection[str] = ()) -> Iterator[NamedValue]:
         for metric in NODE_METRICS:
             value = self._readings.of(metric)
             if metric.group is not group or not metric.label or value is None:
                 continue
             if isinstance(value, Durations):
-                yield from self._durations(metric.label, value)
-            elif value or not metric.is_scraped:
+                yield from self._durations(metric.label, value, is_graphed=metric.name in graphed)
+            elif metric.name not in graphed and (value or not metric.is_scraped):
                 problem = _PROBLEM_BY_METRIC.get(metric.name)
                 is_problem = metric.is_trouble or (problem is not None and self._has_problem(problem))
                 text = metric.format(value)
@@ -149,21 +156,24 @@ class NodeValues:
                     text += fsync_period_text(self.member.fsync_period_s)
                 yield self._cell(metric.label, text, is_problem=is_problem)
 
-    def _durations(self, name: str, durations: Durations) -> Iterator[NamedValue]:
+    def _durations(self, name: str, durations: Durations, *, is_graphed: bool) -> Iterator[NamedValue]:
         activity = self._readings.activity
         if durations.mean_ms is None or activity is None:
             return
         period = f"over {max(activity.until - activity.since, 1):.0f} s"
-        yield self._cell(name, f"{card_parts.mean_text(durations.mean_ms)} {period}")
-        peak = short_milliseconds(durations.peak_ms)
         is_slow = durations.slowest_over_ms >= SLOW_MS
+        if not is_graphed:
+            yield self._cell(name, f"{card_parts.mean_text(durations.mean_ms)} {period}")
+        elif not is_slow:
+            return
+        peak = short_milliseconds(durations.peak_ms)
         if durations.p99_ms is None:
             yield self._cell(f"{name} max", f"≤ {peak} {period}", is_problem=is_slow)
         else:  # the node computes it, over a period that it does not report
             yield self._cell(f"{name} p99", peak, is_problem=is_slow)
 
-    def _resources(self) -> Iterator[NamedValue]:
-        yield from self._metrics(GridGroup.RESOURCES)
+    def _resources(self, graphed: Collection[str]) -> Iterator[NamedValue]:
+        yield from self._metrics(GridGroup.RESOURCES, graphed)
         if (member := self.member) is None:
             return
         if member.db_bytes is not None and member.quota_bytes:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from textual.content import Content
 
@@ -63,10 +63,10 @@ class NodePage:
             *self._labelled("resources", self._why_no_usage()),
         ]
 
-    def details(self) -> list[Content]:
-        """Return the lines below the graphs."""
+    def details(self, graphed: Collection[str] = ()) -> list[Content]:
+        """Return the lines below the graphs, without the metrics that are ``graphed``."""
         return [
-            *grid_lines(self._values.groups(), self._width + _LABEL_WIDTH, self._theme.dim),
+            *grid_lines(self._values.groups(graphed), self._width + _LABEL_WIDTH, self._theme.dim),
             *self._labelled("terms", self._terms()),
             *self._labelled("requests", self._why_no_requests()),
         ]
@@ -196,7 +196,7 @@ class NodePage:
             yield from self._note(f"none: {latest.detail}")
 
     def _why_no_usage(self) -> Iterator[Content]:
-        if self._node not in self._frame.history.inside_nodes.max_memory_bytes:
+        if self._node not in self._frame.history.inside_nodes.nodes_with_memory:
             is_ours = self._state.config is not None and self._state.config.demo
             yield from self._note(f"memory: {self._nothing_yet()}" if is_ours else _ONLY_LOCAL)
 

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.core.sizes import MB
-from confman_tui.core.text.numbers import three_digits
 from confman_tui.tui.charts.columns import ColumnValues
 from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.health import gaps_while_idle
@@ -35,20 +34,26 @@ def _usage_name(view: PlotView, values: ColumnValues) -> str:
 
 
 class NodeMemoryPlot(_NodePlot):
-    """Plots the resident memory, and what it was before the first run, so that one sees whether it comes back."""
+    """Plots the resident memory, and what the same process used before the load: does it come back?"""
 
     def plot(self, view: PlotView) -> Plot:
         store = view.history.inside_nodes
-        readings = store.usage(self._node, view.grid.start, view.grid.end)
+        readings = list(store.usage(self._node, view.grid.start, view.grid.end))
         used = view.grid.peaks(
             (start, end, usage.memory_bytes / MB) for start, end, usage in readings if usage.memory_bytes
         )
         lines = [Series(_usage_name(view, used), "p99", used)]
-        if before_bytes := store.memory_before_first_run.get(self._node):
-            level = [None if value is None else before_bytes / MB for value in used]
-            lines.insert(0, Series("before the first run", "before", level))
-        headline = f"max {three_digits(store.max_memory_bytes[self._node] / MB)}"
-        return Plot("memory · MB", lines=lines, headline=headline)
+        headline = ""
+        growth_bytes = store.memory_growth_bytes(self._node)
+        if growth_bytes is not None:
+            baseline = store.memory_baselines[self._node]
+            # The level ends with the readings, since the legend shows the values of the last column that has any.
+            level = view.grid.peaks(
+                (start, end, baseline.memory_bytes / MB) for start, end, _ in readings if end > baseline.at
+            )
+            lines.insert(0, Series("", "before", level))
+            headline = f"{growth_bytes / MB:+z,.1f} since before the load"
+        return Plot("memory · MB", lines=lines, headline=headline, starts_at_zero=False)
 
 
 class NodeCpuPlot(_NodePlot):
@@ -141,11 +146,27 @@ class NodePlots:
         self._snapshots = NodeSnapshotPlot(node)
         self._ping = NodePingPlot(node)
 
+    def _reported_timings(self, frame: Frame) -> list[str]:
+        totals = frame.history.metrics.totals.get(self._node)
+        if totals is None:
+            return []
+        return [field for field in _TIMING_NAMES if getattr(totals, field).count]
+
+    def graphed_metrics(self, frame: Frame) -> list[str]:
+        """Return the names of the `NODE_METRICS` whose latest value is in a graph's legend."""
+        store = frame.history.inside_nodes
+        names = self._reported_timings(frame)
+        if self._node in store.nodes_with_memory:
+            names.append("memory_bytes")
+        if self._node in store.nodes_with_cpu:
+            names.append("cpu")
+        return names
+
     def shown(self, frame: Frame, rows: int) -> list[TimePlot]:
         """Return the graphs that have had a value. Apply and fsync share one if ``rows`` are few."""
         store = frame.history.inside_nodes
         of_process: list[TimePlot] = []
-        if self._node in store.max_memory_bytes:
+        if self._node in store.nodes_with_memory:
             of_process.append(self._memory)
         if self._node in store.nodes_with_cpu:
             of_process.append(self._cpu)
@@ -155,9 +176,7 @@ class NodePlots:
             self._snapshots.election_timeout_ms = shortest_election_timeout_ms(frame, self._node)
             of_log.append(self._snapshots)
 
-        of_metrics: list[TimePlot] = []
-        if (totals := frame.history.metrics.totals.get(self._node)) is not None:
-            of_metrics += [plot for field, plot in self._timings.items() if getattr(totals, field).count]
+        of_metrics: list[TimePlot] = [self._timings[field] for field in self._reported_timings(frame)]
         count = len(of_process) + len(of_metrics) + len(of_log)
         if len(of_metrics) > 1 and rows < count * READABLE_GRAPH_ROWS:
             of_metrics = [self._both_timings]

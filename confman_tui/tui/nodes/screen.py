@@ -85,6 +85,8 @@ class NodeScreen(Dialog[None]):
         self._box = Box(id="node")
         self._summary = _Text()
         self._details = _Text()
+        self._details_to_copy: Sequence[Content] = ()
+        """Also has the values that the screen shows in the graphs."""
         self._log = _Text()
         self._lanes = Lanes(writes=False, terms=False, reads=False, runs=True)
         self.timeline = ClusterTimeline(self.window, renderer, lanes=self._lanes)
@@ -121,7 +123,8 @@ class NodeScreen(Dialog[None]):
         width, height = self.app.size - _MARGINS
         page = NodePage(frame, self.node, width, self.theme_styles)
         summary = page.summary()
-        details = page.details()
+        details = page.details(self._plots.graphed_metrics(frame))
+        self._details_to_copy = page.details()
         rows_on_screen = height - len(summary)
         spare_rows = rows_on_screen - len(details) - max(_MIN_LOG_ROWS, round(height * _LOG_SHARE))
         self.timeline.plots = self._plots.shown(frame, spare_rows - _LANE_AND_AXIS_ROWS)
@@ -168,6 +171,6 @@ class NodeScreen(Dialog[None]):
             await self.app.run_action(action)
 
     def action_copy_text(self) -> None:
-        shown = (*self._summary.lines, *self._details.lines, *self._log.lines)
+        shown = (*self._summary.lines, *self._details_to_copy, *self._log.lines)
         lines = [self.node, *(line.plain.rstrip() for line in shown)]
         cast(NodeHost, self.app).copy("\n".join(lines), f"{len(lines)} lines")

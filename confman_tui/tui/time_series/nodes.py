@@ -7,6 +7,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from itertools import pairwise
+from typing import NamedTuple
 
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
@@ -26,6 +27,14 @@ _MAX_CPU_GAP_S = 0.5
 """A very short reading, as at the start of a run, is not reported. The next one stands for its time too."""
 
 
+class MemoryBaseline(NamedTuple):
+    """What a node's process used before the first run that began in its lifetime."""
+
+    at: float
+    memory_bytes: int
+    pid: int | None
+
+
 class NodeStore:
     def __init__(self) -> None:
         self._readings: deque[tuple[float, tuple[NodeUsage, ...]]] = deque(maxlen=MAX_READINGS)
@@ -34,9 +43,9 @@ class NodeStore:
         self._last_lines: dict[str, deque[NodeLogLine]] = {}
         self._cpu: deque[tuple[float, float, Mapping[str, float]]] = deque(maxlen=MAX_READINGS)
         self.nodes_with_cpu: frozenset[str] = frozenset()
-        self.max_memory_bytes: dict[str, int] = {}
-        self.memory_before_first_run: Mapping[str, int | None] = {}
-        self._has_run_started = False
+        self.nodes_with_memory: frozenset[str] = frozenset()
+        self.memory_baselines: dict[str, MemoryBaseline] = {}
+        """By node, and only of processes that still run."""
         self.snapshots = SnapshotStore()
 
     @property
@@ -47,7 +56,10 @@ class NodeStore:
         self._readings.append((event.at, event.usage))
         for usage in event.usage:
             if usage.memory_bytes is not None:
-                self.max_memory_bytes[usage.node] = max(usage.memory_bytes, self.max_memory_bytes.get(usage.node, 0))
+                self.nodes_with_memory |= {usage.node}
+            baseline = self.memory_baselines.get(usage.node)
+            if baseline is not None and (usage.memory_bytes is None or usage.pid != baseline.pid):
+                del self.memory_baselines[usage.node]
         self.snapshots.add(event.snapshots)
         self.add_lines(event.lines)
 
@@ -58,9 +70,18 @@ class NodeStore:
         self.nodes_with_cpu = self.nodes_with_cpu.union(cores_by_node)
 
     def begin_run(self) -> None:
-        if not self._has_run_started:
-            self._has_run_started = True
-            self.memory_before_first_run = {usage.node: usage.memory_bytes for usage in self.latest_usage}
+        for usage in self.latest_usage:
+            if usage.memory_bytes is not None:
+                read_at, _ = self._readings[-1]
+                self.memory_baselines.setdefault(usage.node, MemoryBaseline(read_at, usage.memory_bytes, usage.pid))
+
+    def memory_growth_bytes(self, node: str) -> int | None:
+        """Return how much more the node's process uses than at its baseline; None without one."""
+        baseline = self.memory_baselines.get(node)
+        now_bytes = next((usage.memory_bytes for usage in self.latest_usage if usage.node == node), None)
+        if baseline is None or now_bytes is None:
+            return None
+        return now_bytes - baseline.memory_bytes
 
     def add_lines(self, lines: Sequence[NodeLogLine]) -> None:
         self._marks.extend(line for line in lines if line.marked)
@@ -105,6 +126,6 @@ class NodeStore:
         clone._requests = self._requests.copy()
         clone._last_lines = {node: lines.copy() for node, lines in self._last_lines.items()}
         clone._cpu = self._cpu.copy()
-        clone.max_memory_bytes = self.max_memory_bytes.copy()
+        clone.memory_baselines = self.memory_baselines.copy()
         clone.snapshots = self.snapshots.copy()
         return clone
