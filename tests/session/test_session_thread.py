@@ -122,7 +122,7 @@ def test_leaving_at_once_does_not_wait_for_a_search_of_processes(home, server, m
         return "pid 1"
 
     monkeypatch.setattr("confman_tui.faults.external_nodes.ExternalNodes.describe", search)
-    monkeypatch.setattr("confman_tui.faults.injector.FaultInjector._nodes_without_command", lambda *_: None)
+    monkeypatch.setattr("confman_tui.faults.injector.FaultInjector.nodes_without_command", lambda *_: None)
     monkeypatch.setattr("confman_tui.faults.injector.FaultInjector._check", lambda *_, **__: None)
     session.start(events.put)
     try:

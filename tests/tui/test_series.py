@@ -88,13 +88,14 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
             "users": "1, 10, 50",
             "rate": "",
             "duration": "",
-            "count": "",
             "payload": "",
             "warmup": "5",
             "repeat": "3",
             "routing": "",
             "keepalive": "40",
+            "count": "",
         }
+        assert list(fields)[:4] == ["users", "rate", "duration", "payload"], "the keys of a release reach these"
         await board.press("escape")
         await board.emit(replace(screen_story.configuration(), payload_steps=(10, 1024, 102_400)))
         assert "next runs: 10B,1KB,100KB" in board.text()

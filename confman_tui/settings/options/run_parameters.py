@@ -221,4 +221,6 @@ _PARAMETERS = tuple(Setting(item.name, **item.metadata) for item in fields(NextR
 SAVED_PARAMETERS = {one.field: one.saved for one in _PARAMETERS if one.saved is not None}
 """How each saved parameter is compared, by the name of its field, which `Manifest` must have too."""
 USED_PARAMETERS = tuple(item.name for item in fields(UsedParameters))
-EDITABLE_PARAMETERS = tuple(one for one in _PARAMETERS if one.editable is not None)
+_EDITABLE = [parameter for parameter in _PARAMETERS if parameter.editable is not None]
+EDITABLE_PARAMETERS = tuple(sorted(_EDITABLE, key=lambda parameter: parameter.name == "count"))
+"""In the form's order. The count is last, so that `tab` reaches the other fields as it does in every release."""
