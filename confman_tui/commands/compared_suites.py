@@ -82,7 +82,7 @@ def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultP
     if the earlier suite measured another cluster."""
     try:
         suites = suites_among(store.runs())
-        own = next((suite for suite in suites if suite.runs[0].id in run_ids), None)
+        own = next((suite for suite in suites if _has_any_of(suite, run_ids)), None)
         if own is None:
             return None
         compared = compare_with_earlier(store, suites, own.id)
@@ -92,6 +92,10 @@ def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultP
         return None
     sides = f"suites: {sides_title(compared.comparisons)}"
     return overview_page(compared.comparisons, compared.problems, last_line=sides)
+
+
+def _has_any_of(suite: Suite, run_ids: Collection[str]) -> bool:
+    return any(run.id in run_ids for run in suite.runs)
 
 
 def suite_and_candidates(store: RunStore, suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:

@@ -30,7 +30,7 @@ def first_line(head: Headline, width: int = MAX_FIRST_LINE_WIDTH) -> FirstLine:
     Only answers are left out, since the page has them further down. The rest of a verdict or subject that is too long
     goes below the line."""
     room = min(width, MAX_FIRST_LINE_WIDTH) - _GLYPH_WIDTH
-    subject = one_line(head.subject, _MAX_CHARACTERS)
+    subject = one_line("; ".join(filter(None, (head.subject, head.count_time))), _MAX_CHARACTERS)
 
     verdict, rest_of_verdict = _split_to_fit(one_line(head.badge.text, _MAX_CHARACTERS), room)
     if rest_of_verdict:

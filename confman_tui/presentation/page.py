@@ -112,9 +112,15 @@ class Headline:
     phrases: tuple[HeadlineMetric, ...] = ()
     """The subject and the tiles, for a single line."""
     answers: tuple[str, ...] = ()
-    """What follows the subject as far as the first line has room, such as ``108.0 req/s``. The page has them again."""
+    """What follows the subject as far as the first line has room, such as ``0 lost``. The page has them again."""
+    count_time: str = ""
+    """How long a given number of requests took. It joins the subject, unless its tile is shown."""
     circumstances: tuple[str, ...] = ()
     """Short phrases that follow the tiles or their facts, such as ``1 election (killed by you)``."""
+
+    def above_tiles(self) -> Headline:
+        """Return the headline without what its tiles would repeat."""
+        return replace(self, answers=(), count_time="") if self.tiles else self
 
     @property
     def facts(self) -> list[tuple[str, Tone]]:
@@ -204,7 +210,7 @@ class Remark:
     @property
     def next_step(self) -> str:
         if self.advice and self.links_manual and self.status != "note":
-            return f"{self.advice} (confman-tui docs {self.kind})"
+            return f"{self.advice} (`{PROGRAM} docs {self.kind}`)"
         return self.advice
 
 
@@ -370,8 +376,9 @@ class ResultPage:
         """Return the page without the proofs of warnings and notes, and without the lesser notes. If it had any, a hint
         names the key or flag by which they are opened."""
         left_out = []
-        if any(remark.has_folded_proof for remark in (*self.warnings, *self.main_notes)):
-            left_out.append("the proof")
+        proven = [f'"{remark.kind}"' for remark in (*self.warnings, *self.main_notes) if remark.has_folded_proof]
+        if proven:
+            left_out.append(f"the proof of {', '.join(dict.fromkeys(proven))}")
         if self.lesser_notes:
             left_out.append(counted(len(self.lesser_notes), "more note"))
         return replace(

@@ -41,7 +41,7 @@ class CommandOutput(NamedTuple):
             summary = _render(shown, terminal) if verbose else brief_text(shown, "--verbose", terminal)
             if terminal is None or not shown or (compared := comparison()) is None:
                 return summary
-            return with_verdict_in_view(_with_comparison(summary, shown[0], compared, terminal), shown[0], terminal)
+            return "\n\n".join((summary, _render([compared], terminal)))
 
         return cls(document, text, runs, text)
 
@@ -61,26 +61,11 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
 
 
 def session_text(page: ResultPage, details_in: str, terminal: Terminal, comparison: ResultPage | None = None) -> str:
-    """Render a session's page, with the ``comparison`` of its last suite."""
-    text = _render([page.brief(details_in)], terminal)
+    """Render a session's page, and below it the ``comparison`` of its last suite."""
+    pages = [page.brief(details_in)]
     if comparison is not None:
-        text = _with_comparison(text, page, comparison, terminal)
-    return with_verdict_in_view(text, page, terminal)
-
-
-def _with_comparison(summary: str, page: ResultPage, comparison: ResultPage, terminal: Terminal) -> str:
-    """Put the comparison before the page's summary, unless the page has failed."""
-    compared = _render([comparison], terminal)
-    texts = (summary, compared) if page.head.badge.tone == "bad" else (compared, summary)
-    return with_verdict_in_view("\n\n".join(texts), comparison, terminal)
-
-
-def with_verdict_in_view(text: str, page: ResultPage, terminal: Terminal) -> str:
-    """Repeat the page's verdict below a text whose first line may have scrolled away."""
-    if len(text.splitlines()) < MAX_LINES:
-        return text
-    badge = page.head.badge
-    return "\n".join((text, terminal.paint(f"{badge.glyph} {badge.text}", badge.tone)))
+        pages.append(comparison)
+    return _render(pages, terminal)
 
 
 def _render(pages: Sequence[ResultPage], terminal: Terminal | None) -> str:

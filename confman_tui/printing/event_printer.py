@@ -7,6 +7,7 @@ import asyncio
 from typing import TextIO
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
+from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.member_names import names_in
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
@@ -16,6 +17,7 @@ from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.printing.brief_log import BriefLog, is_news
 from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.printing.event_text import log_line_of
+from confman_tui.printing.health_lines import health_line, logged_health_changes
 from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.printing.run_lines import short_ending_line
@@ -77,6 +79,7 @@ class Printer(WarningsOnlyPrinter):
         self._brief_log = BriefLog()
         self._said_limits: set[str] = set()
         """The labels of this machine's limits that a line has named."""
+        self._given_advice: set[str] = set()
         self._names = NO_NAMES
         self._bar_shown = False
         self._printed_at: dict[str, float] = {}
@@ -167,8 +170,9 @@ class Printer(WarningsOnlyPrinter):
                 return None
             case ScenarioEnded(result) if not (self._verbose and self._with_log):
                 return short_ending_line(result, self._reason_to_be_said(verdict_of(result)))
-        names = NO_NAMES if isinstance(event, HealthChanged) else self._names  # its advice may be about an address
-        line = log_line_of(event, names, self._printed_election_start_times, now())
+            case HealthChanged():
+                return self._health_line(event)
+        line = log_line_of(event, self._names, self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
             self._printed_election_start_times.add(event.election.origin)
         if line is not None and isinstance(event, LeftoversFound):
@@ -180,6 +184,14 @@ class Printer(WarningsOnlyPrinter):
         is_new = label not in self._said_limits
         self._said_limits.add(label)
         return is_new or self._verbose
+
+    def _health_line(self, event: HealthChanged) -> EventLine | None:
+        """Give each advice once, although one member after another may need it."""
+        raised, _ = logged_health_changes(event)
+        advice = raised[0].advice if raised else ""
+        is_new = advice not in self._given_advice
+        self._given_advice.add(advice)
+        return health_line(event, Phrasing(name_of=NO_NAMES), with_advice=is_new)  # advice may be about an address
 
     def _reason_to_be_said(self, verdict: Verdict) -> str:
         """Return the reason for a run's last line; nothing if the summary or an earlier line has it."""

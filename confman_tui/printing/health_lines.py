@@ -54,10 +54,12 @@ def responding_again_text(health: ClusterHealth) -> str:
     return f"{responding} of {len(polled)} nodes {'responds' if responding == 1 else 'respond'} again"
 
 
-def health_line(event: HealthChanged, words: Phrasing) -> EventLine | None:
+def health_line(event: HealthChanged, words: Phrasing, *, with_advice: bool = True) -> EventLine | None:
     raised, cleared = logged_health_changes(event)
     sentences = "; ".join(finding.sentence(words) for finding in raised)
-    texts = [f"{sentences}. {words.quote(raised[0].advice)}"] if raised else []
+    texts = [f"{sentences}."] if raised else []
+    if raised and with_advice:
+        texts.append(words.quote(raised[0].advice))
     for finding in cleared:
         if finding.kind is Problem.UNREACHABLE:
             texts.append(f"{responding_again_text(event.health).capitalize()}.")

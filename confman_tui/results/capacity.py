@@ -208,8 +208,8 @@ class Capacity:
         noisy = self.noisy_trial
         if noisy is not None:
             sustained = self._highest_passed_rate
-            although = f", although {sustained:,} was sustained" if sustained > noisy.rate else ""
-            return f"{self.bottleneck.label}: {noisy.rate:,} {self.unit} was over the limit{although}"
+            although = f", although {sustained:,} was" if sustained > noisy.rate else ""
+            return f"{self.bottleneck.label}: {noisy.rate:,} {self.unit} was not sustained{although}"
         failing = self.lowest_failed_trial
         if failing is None:
             return ""

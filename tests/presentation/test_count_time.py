@@ -6,6 +6,8 @@ import pytest
 
 from confman_tui.presentation.building.count_time import time_tile
 from confman_tui.presentation.building.headline import scenarios_headline
+from confman_tui.presentation.building.remarks import pace_remarks
+from confman_tui.presentation.first_line import first_line
 from confman_tui.results.statistics.repeats import repeated
 from tests.support.result_samples import result
 
@@ -29,10 +31,16 @@ def counted_run(window_s, *, think_s=0.0, sent=100, name="write-1u", **fields):
         ),
     ],
 )
-def test_the_time_stands_below_the_table_and_in_the_first_line(run, fact):
+def test_the_time_follows_the_verdict_or_else_in_its_tile(run, fact):
     head = scenarios_headline([run])
-    assert head.facts[0] == (fact, "plain")
-    assert head.answers[0] == fact.partition(" (")[0]
+    assert fact in (first_line(head).beside, first_line(head).below)
+    assert (fact, "plain") not in head.facts
+    assert fact not in first_line(head.above_tiles())
+
+
+def test_counted_writes_with_think_time_name_the_scenario_without_it():
+    (note,) = pace_remarks([counted_run(7.616, think_s=7.4, users=1)])
+    assert note.advice == "`--scenario write-stress-10u --users 1` has none"
 
 
 def test_each_of_several_runs_has_its_own_time():

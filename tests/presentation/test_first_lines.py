@@ -28,6 +28,7 @@ from tests.support.result_samples import outcome, repeated, result, run
 from tests.support.screen_runs import histogram
 
 BOUND = GeneratorBound(12, "no core was free", "--workers 2")
+SLOW = ThresholdOutcome("p99<5ms", ThresholdState.FAILED, Unit.MICROSECONDS, 5_000, 110_400)
 STORED = "tests/data/stored/results-7"
 
 
@@ -46,15 +47,13 @@ def capacity_page():
 
 
 def failed_twice_page():
-    slow = ThresholdOutcome("p99<5ms", ThresholdState.FAILED, Unit.MICROSECONDS, 5_000, 110_400)
-    return page_of(result(thresholds=(slow,), verification=replace(result().verification, lost=3)))
+    return page_of(result(thresholds=(SLOW,), verification=replace(result().verification, lost=3)))
 
 
 @pytest.mark.parametrize(
     ("build", "words"),
     [
-        (lambda: page_of(run(500)), "passed 500.0 req/s, p50 3.00 ms, p99 9.00 ms"),
-        (lambda: page_of(repeated([400, 500, 510])), "passed 500.0 req/s"),
+        (lambda: page_of(result(thresholds=(SLOW,))), "failed (threshold failed) p99<5ms was 110 ms"),
         (capacity_page, "passed sustains 200 writes/s"),
         (failed_twice_page, "failed (3 writes lost) also threshold failed"),
         (
@@ -66,6 +65,14 @@ def failed_twice_page():
 def test_the_first_line_has_the_verdict_and_the_answer(build, words):
     for line in first_lines(build()):
         assert words in line
+
+
+def test_the_first_line_of_a_run_leaves_its_speed_to_the_table():
+    page = page_of(repeated([400, 500, 510]))
+    terminal, *above_tiles = first_lines(page)
+    assert terminal == f"✓ passed {page.title}"
+    assert all(line.endswith(" passed") for line in above_tiles)
+    assert brief_text([page], "", None).startswith("passed: ")
 
 
 def test_a_summary_leaves_out_what_is_usual_and_the_details_keep_it():

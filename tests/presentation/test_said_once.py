@@ -60,7 +60,9 @@ def test_a_long_session_fits_a_terminal():
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
     assert text.startswith("▲ passed with warnings (stale reads in #8) · 9 runs, 2 elections in them\n")
-    assert re.findall(r"\n2 times, the longest: (#\d), [\d.]+ s: node-\d elected in term", text) == ["#7"]
+    assert re.findall(r"\n2 similar elections, the longest: (#\d), at [\d.]+ s: node-\d elected in term", text) == [
+        "#7"
+    ]
     assert "\nbetween runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
     assert "write-10u #7 ✓ 88.0 34.1 110 1.62 ± 0.02 s 0" in unwrapped(text)
     assert "\nfailed requests: 16 refused, 8 no leader\n" in text
@@ -72,12 +74,13 @@ def test_the_runs_after_a_hunt_are_numbered_after_those_before_it():
     assert re.findall(r"#\d", text) == ["#4", "#5"]
 
 
-def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict():
+def test_a_session_of_any_length_keeps_its_violations_and_has_the_verdict_once():
     lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
     text = summary(lossy, *[run(500)] * 40, drill(replace(STALE, promised=True)))
     assert text.count("3 acknowledged writes lost") == 1
     assert "reads of #42: not linearizable" in text
-    assert text.splitlines()[-1].startswith("✗ failed")
+    assert text.startswith("✗ failed")
+    assert text.count("✗ failed") == 1
 
 
 def test_the_details_are_those_of_the_headline():

@@ -62,7 +62,7 @@ def drill(*checked, **changes):
 def test_a_result_has_the_verdict_then_its_numbers_then_failures_then_notes():
     hit = outcome(client_stall_s=1.7, stalled_users=10)
     assert shown(result(outcome=hit, thresholds=(SLOW,)), width=80).splitlines()[:15] == [
-        "✗ failed (threshold failed) · 1.62 s write downtime, 0 lost",
+        "✗ failed (threshold failed) · p99<50ms was 110 ms, 1.62 s write downtime, 0 lost",
         "",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
         "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
@@ -72,7 +72,7 @@ def test_a_result_has_the_verdict_then_its_numbers_then_failures_then_notes():
         "0 of 1,320 acknowledged writes lost · 1 election (killed by the drill)",
         "",
         "✗ threshold p99<50ms failed: 110 ms",
-        "  → look at the graphs of the run's report (confman-tui docs threshold failed)",
+        "  → look at the graphs of the run's report (`confman-tui docs threshold failed`)",
         "· latency max 1,630 ms; 12 more failed",
         "· think time caps this throughput → `confman-tui capacity` finds the limit",
         "",
@@ -127,7 +127,7 @@ def test_a_warning_of_the_command_is_in_its_verdict():
 
 def test_of_several_scenarios_a_warning_names_its_own():
     text = shown(result("read-1u"), result("write-10u", thresholds=(SLOW,)))
-    assert text.startswith("✗ failed (threshold failed in write-10u) · 2 scenarios")
+    assert text.startswith("✗ failed (threshold failed in write-10u) · p99<50ms was 110 ms, 2 scenarios")
     assert "✗ write-10u: threshold p99<50ms failed" in text
 
 

@@ -201,7 +201,7 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     assert code == 8, text
     assert text.startswith("worse: writes are up to 7.2× slower\n")
     assert re.findall(r"(?m)^(\S+)(?: +[\d,.]+→[\d,.]+){3} ", text) == list(ALL)
-    assert re.search(r"(?m)^write-1u .*× \? few successes$", text)
+    assert re.search(r"(?m)^write-1u .*× \? small sample$", text)
     assert command(capsys, "compare --fail-on worse") == (code, text)
     assert len(text.splitlines()) <= 24
     assert command(capsys, f"compare {old.id} {new.id}")[1] in text
@@ -272,10 +272,10 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
         await suite
     text = session_text(session_page(session.result), "", PLAIN)
     assert ("3 runs, 1 election in them\n" if is_killed else "\nno leader change in these runs\n") in text
-    assert bool(re.search(r"\n#2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
+    assert bool(re.search(r"\n#2, at 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
 
 
-async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, capsys):
+async def test_the_summary_after_a_second_suite_has_the_verdict_and_then_the_comparison(store, capsys):
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         first = await request_scenarios(*opened, ALL)
         assert overview_of_last_suite(store, [run.run_id for run in first]) is None
@@ -286,11 +286,15 @@ async def test_the_summary_after_a_second_suite_begins_as_compare_does(store, ca
     overview = overview_of_last_suite(store, [run.run_id for run in (*first, *second)])
     lines = session_text(session_page(opened[0].result), "", PLAIN, overview).splitlines()
     answer, *rows = command(capsys, "compare")[1].splitlines()[:8]
-    assert lines[:8] == [f"✗ {answer}", *rows]
+    assert lines[0].startswith("✓ passed")
+    assert lines.count(f"✗ {answer}") == 1
+    assert lines[lines.index(f"✗ {answer}") + 1 :][:7] == rows
+    old, new = lines[-1].removeprefix("suites: ").split(" → ")
+    assert old != new
     assert answer.startswith(second[1].comparison.answer.replace(" are ", " are up to "))
 
 
-async def test_a_headless_suite_begins_with_its_comparison_only_on_a_terminal(monkeypatch):
+async def test_a_headless_suite_ends_with_its_comparison_only_on_a_terminal(monkeypatch):
     flags = "--duration 1 --scenario write-1u --scenario read-1u"
     async with SimulatedCluster() as cluster:
         await run_command(flags, cluster)
@@ -301,7 +305,7 @@ async def test_a_headless_suite_begins_with_its_comparison_only_on_a_terminal(mo
         on_terminal = (await run_command(flags, cluster)).stdout
     assert in_pipe.startswith("passed")
     assert in_pipe.count("\nread-1u ") == 1
-    assert re.match(r"(?s)[^✓]*\nread-1u +[\d,.]+→.*\nsuites: .*\n✓ passed", on_terminal), on_terminal
+    assert re.match(r"(?s)✓ passed.*\nread-1u +[\d,.]+→.*\nsuites: ", on_terminal), on_terminal
 
 
 async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, capsys):

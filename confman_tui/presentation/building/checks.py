@@ -31,17 +31,25 @@ from confman_tui.wording.finding_text import finding_text, read_statement
 from confman_tui.wording.of_writes import read_back_note
 
 
-def shown_finding(finding: Finding, results: Sequence[AnyResult], names: NodeNames) -> Finding:
-    """Return a finding of these results with the text and evidence that people see."""
+def shown_finding(
+    finding: Finding, results: Sequence[AnyResult], names: NodeNames, *, with_lost_count: bool = True
+) -> Finding:
+    """Return a finding of these results with the text and evidence that people see. Without ``with_lost_count`` it
+    leaves "0 lost" to the page's tile."""
     runs = list(chain.from_iterable(map(runs_in, results)))
-    summary = _summary_for_people(finding, results, runs, names)
+    summary = _summary_for_people(finding, results, runs, names, with_lost_count=with_lost_count)
     if len(runs) == 1 and len(runs[0].repeats) < 2:  # early versions saved no origin
         finding = finding.with_axis_origin(first_request_at(runs[0]))
     return replace(finding, summary=summary, evidence=named_evidence(finding.evidence, names))
 
 
 def _summary_for_people(
-    finding: Finding, results: Sequence[AnyResult], runs: Sequence[ScenarioResult], names: NodeNames
+    finding: Finding,
+    results: Sequence[AnyResult],
+    runs: Sequence[ScenarioResult],
+    names: NodeNames,
+    *,
+    with_lost_count: bool,
 ) -> str:
     measured = list(chain.from_iterable(map(measured_runs, results)))
     verification = merge_verifications(run.verification for run in measured)
@@ -53,7 +61,7 @@ def _summary_for_people(
     elif finding.check == DURABILITY and verification is not None:
         # of repeats, the totals may have a worse finding than this one
         is_of_totals = durability_finding(verification).status is finding.status
-        text = durability_text(verification, names, runs) if is_of_totals else ""
+        text = durability_text(verification, names, runs, with_lost_count=with_lost_count) if is_of_totals else ""
     return text or in_present_words(finding_text(finding, names))
 
 
@@ -77,7 +85,9 @@ def _undecided_reads_text(reads: ReadsVerdict | None) -> str:
     return f"{reads.note or 'too few reads'}, so linearizability is undecided"
 
 
-def durability_text(v: Verification, names: NodeNames, results: Sequence[ScenarioResult] = ()) -> str:
+def durability_text(
+    v: Verification, names: NodeNames, results: Sequence[ScenarioResult] = (), *, with_lost_count: bool = True
+) -> str:
     """Say first what went wrong in reading the writes back; empty if there was nothing to read back."""
     note = read_back_note(v, names)
     if v.failed:
@@ -89,6 +99,8 @@ def durability_text(v: Verification, names: NodeNames, results: Sequence[Scenari
         return f"acknowledged writes could not be checked: {why}"
     if not v.conclusive:
         return ""
+    if from_nodes and not with_lost_count:
+        return "; ".join([*_read_back_problems(v, names), f"read back{from_nodes}"])
     of_load, _ = split_acknowledged(v, results)
     # the page of a result has the other writes in a table
     checked = counted(of_load, "acknowledged write") if of_load and results else acknowledged_text(v, results)

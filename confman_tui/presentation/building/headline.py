@@ -40,10 +40,11 @@ from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.series_text import series_headline_metrics
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
+from confman_tui.results.thresholds.text import current_value_text
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
@@ -94,37 +95,53 @@ def scenarios_headline(
     elections = list(_election_phrases(results))
     circumstances = [*_repeat_phrases(results), *_changed_load_phrases(results), *elections]
 
-    answers = [_other_failures_text(verdict)]
+    subject = "; ".join(filter(None, (_failed_threshold_text(verdict, results), _other_failures_text(verdict))))
+    count_time = ""
     time_tiles: list[Tile] = []
     times: list[str] = []
     if len(results) == 1:
         time = time_tile(results[0])
         if time is not None:
-            time_tiles.append(time)
+            time_tiles.append(_not_a_fact(time))
+            count_time = time.fact or ""
         badge = badge_of(verdict, impact)
         counts = list(_operation_counts(results[0]))
         measured = [*_phrases_of(time_tiles), *_phrases_of(speed), *counts]
-        speed_answers = [*_texts_of(_phrases_of(time_tiles)), *_speed_answers(speed, results[0])]
-        answers += _impact_answers(impact) or speed_answers
+        answers = _impact_answers(impact)
+        if not (subject or count_time or answers):
+            answers = [results[0].shown_name]  # scripts tell a plain pass by "passed:", so something must follow
     else:
         labels = labels or [result.name for result in results]
         badge = badge_of(verdict, impact, _blamed_text(verdict, results, labels))
         counts = []
         times = time_texts(labels, results)
         measured = [Phrase(Topic.OTHER, _count_text(results)), *_phrases_of(speed)]
-        answers += [_count_text(results), *(_impact_answers(impact) or suite_answers(speed))]
+        answers = [_count_text(results), *(_impact_answers(impact) or suite_answers(speed))]
 
     return Headline(
         badge,
+        subject,
         tiles=(*time_tiles, *map(_not_a_fact, speed), *_with_failures_in_table(impact)),
         phrases=(*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)),
-        answers=tuple(filter(None, answers)),
+        answers=tuple(answers),
+        count_time=count_time,
         circumstances=(*times, *_texts_of([*elections, *counts])),
     )
 
 
 def subject_of(verdict: Verdict, answer: str) -> str:
     return "; ".join(filter(None, (_other_failures_text(verdict), answer)))
+
+
+def _failed_threshold_text(verdict: Verdict, results: Sequence[ScenarioResult]) -> str:
+    """Name the first threshold that failed, with its value, if that is the badge's reason."""
+    if verdict.main_reason != Reason.THRESHOLD_FAILED:
+        return ""
+    for result in results:
+        for threshold in result.thresholds:
+            if threshold.state is ThresholdState.FAILED and threshold.value is not None:
+                return f"{threshold.expression} was {current_value_text(threshold)}"
+    return ""
 
 
 def _other_failures_text(verdict: Verdict) -> str:
@@ -168,12 +185,9 @@ def _changed_load_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]
         yield Phrase(Topic.OTHER, f"{what} changed: not comparable", short=f"{what} changed")
 
 
-def _speed_answers(speed: Sequence[Tile], result: ScenarioResult) -> list[str]:
+def _speed_texts(speed: Sequence[Tile], result: ScenarioResult) -> list[str]:
     throughput, latency = speed
-    answers = _texts_of(_phrases_of([throughput]))
-    answers.append(p50_text(result))
-    answers += _texts_of(_phrases_of([latency]))
-    return answers
+    return [*_texts_of(_phrases_of([throughput])), p50_text(result), *_texts_of(_phrases_of([latency]))]
 
 
 def suite_answers(speed: Sequence[Tile]) -> list[str]:
@@ -203,7 +217,7 @@ def _drill_headline(drill: DrillResult) -> Headline:
     phrases = _with_topic(Topic.OTHER, _phrases_of(tiles), in_place_of=(Topic.THROUGHPUT, Topic.P99))
     if drill.load is not None:
         *impact, throughput, latency = tiles
-        speed = ", ".join(filter(None, _speed_answers([throughput, latency], drill.load)))
+        speed = ", ".join(filter(None, _speed_texts([throughput, latency], drill.load)))
         tiles = [*impact, replace(throughput, fact=speed), _not_a_fact(latency)]
     head = Headline(
         badge_of(verdict, tiles),
@@ -243,7 +257,7 @@ def _capacity_headline(series: RunSeries, capacity: Capacity) -> Headline:
     elif capacity.rps is None:
         found = "no rate was sustained"
     elif capacity.is_unreliable:
-        found = f"unreliable; sustains {rate.value}"  # the doubt stays in the first line, even if the rate does not
+        found = f"{rate.value} (unreliable)"  # short enough to follow the verdict, which then has a long reason
     elif capacity.confirmed:
         found = f"sustains {rate.value}"
     else:

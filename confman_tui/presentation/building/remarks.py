@@ -43,6 +43,7 @@ from confman_tui.wording.finding_text import short_finding_text
 
 _BRIEF_EVIDENCE_LINES = 2
 _BRIEF_TRACEBACK_LINES = 33
+_PACED_WRITE_SCENARIOS = ("write-1u", "write-10u")
 _OBSERVING_CHECKS = (DOWNTIME, FAULTS_CHECK_NAME)
 """Their notes add to what the page shows. Those of any other check may limit what its pass is worth."""
 
@@ -68,7 +69,7 @@ def remarks_of(
     ]
     checks_with_warning = {reason.finding.check for reason in reasons}
     for finding in findings:
-        shown = shown_finding(finding, context.results, context.names)
+        shown = shown_finding(finding, context.results, context.names, with_lost_count=False)
         if not finding.check or not shown.summary:
             continue
         if finding.check in checks_with_warning or finding.check == STALL:  # a stall has a tile
@@ -265,8 +266,15 @@ def pace_remarks(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) 
     """Yield a note if think time or a fixed rate has set a throughput. The capacity search takes a single scenario."""
     labels = labels or [result.name for result in results]
     if text := pace_text(results, labels):
-        advice = CAPACITY_ADVICE if len(results) == 1 else ""
+        advice = _pace_advice(results[0]) if len(results) == 1 else ""
         yield Remark(THINK_TIME, "note", text, advice)
+
+
+def _pace_advice(run: ScenarioResult) -> str:
+    """Who times a number of writes wants them without pauses, and not a search for the highest rate."""
+    if run.count is not None and run.rate is None and run.catalogue_name in _PACED_WRITE_SCENARIOS:
+        return f"`--scenario write-stress-10u --users {run.users}` has none"
+    return CAPACITY_ADVICE
 
 
 def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:

@@ -124,7 +124,7 @@ def _leader_changes(parts: Sequence[_NumberedPart]) -> list[tuple[str, Election]
         for run in runs:
             for election in run.elections:
                 if not election.leader_stayed:
-                    changes.append((f"{number}, {time_in_run_text(run, election.origin)}", election))
+                    changes.append((f"{number}, {time_in_run_text(run, election.origin, mark='at ')}", election))
     return changes
 
 

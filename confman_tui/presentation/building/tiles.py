@@ -53,7 +53,7 @@ def _suite_tile(latency: SuiteLatency) -> Tile:
     if latency.p50_us is None:
         return Tile(name.capitalize(), name, NOT_MEASURED, details=(latency.scenario,))
     number = Number(latency.p50_us / 1000, "ms")
-    phrase = Phrase.with_detail(Topic.THROUGHPUT, f"{name} {format_number(number)}", f" ({latency.scenario})")
+    phrase = Phrase(Topic.THROUGHPUT, f"{latency.scenario} p50 {format_number(number)}")
     return Tile(name.capitalize(), name, number, details=(latency.scenario,), phrase=phrase)
 
 

@@ -73,7 +73,7 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
     """Render what is not folded: the verdict, the numbers, a line for each warning, and the main notes."""
     page = whole.folded()
     head = page.head
-    fitted = first_line(head, MAX_FIRST_LINE_WIDTH - 1)  # an emoji is a column wider than a glyph
+    fitted = first_line(head.above_tiles(), MAX_FIRST_LINE_WIDTH - 1)  # an emoji is a column wider than a glyph
     verdict = _verdict(fitted.verdict, head.badge.tone)
     title = f"{page.title} ({page.label})" if page.label else page.title
 

@@ -119,7 +119,7 @@ def _paragraphs(
 
 def head_lines(head: Headline, width: int) -> list[StyledLine]:
     """Return the verdict with the answer, and the tiles below it."""
-    return [*verdict_lines(head, width), *tile_lines(head, width)]
+    return [*verdict_lines(head.above_tiles(), width), *tile_lines(head, width)]
 
 
 def verdict_lines(head: Headline, width: int) -> list[StyledLine]:

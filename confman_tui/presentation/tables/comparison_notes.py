@@ -109,27 +109,37 @@ def pointer_to_ab(comparisons: Sequence[RunComparison]) -> str:
 
 def sides_texts(comparisons: Sequence[RunComparison]) -> tuple[str, str]:
     """Return texts such as ``old: before, 5 runs from 01-02 00:43``."""
-    return (
-        _side_text("old", [comparison.old for comparison in comparisons]),
-        _side_text("new", [comparison.new for comparison in comparisons]),
-    )
+    old = [comparison.old for comparison in comparisons]
+    new = [comparison.new for comparison in comparisons]
+    old_start, new_start = _start_texts(old, new)
+    return _side_text("old", old, old_start), _side_text("new", new, new_start)
 
 
 def sides_title(comparisons: Sequence[RunComparison]) -> str:
     """Return a text such as ``before, 01-02 00:43 → after, 01-02 00:50``."""
-    return f"{_short_side_text(comparisons[0].old)} → {_short_side_text(comparisons[0].new)}"
+    first = comparisons[0]
+    old_start, new_start = _start_texts([first.old], [first.new])
+    return f"{_short_side_text(first.old, old_start)} → {_short_side_text(first.new, new_start)}"
 
 
-def _short_side_text(side: Side) -> str:
+def _start_texts(old: Sequence[Side], new: Sequence[Side]) -> tuple[str, str]:
+    """Return when the old and the new runs began, with seconds if that was in the same minute."""
+    old_start = min(side.started for side in old)
+    new_start = min(side.started for side in new)
+    time_format = _TIME_FORMAT
+    if clock_time(old_start, time_format) == clock_time(new_start, time_format):
+        time_format += ":%S"
+    return clock_time(old_start, time_format), clock_time(new_start, time_format)
+
+
+def _short_side_text(side: Side, when: str) -> str:
     label = one_line(side.label, 20)
-    when = clock_time(side.started, _TIME_FORMAT)
     return f"{label}, {when}" if label else when
 
 
-def _side_text(side_name: str, sides: Sequence[Side]) -> str:
+def _side_text(side_name: str, sides: Sequence[Side], when: str) -> str:
     label = one_line(name_list(dict.fromkeys(side.label for side in sides if side.label)), 120)
     runs = counted(sum(side.runs for side in sides), sides[0].sample_kind)
-    when = clock_time(min(side.started for side in sides), _TIME_FORMAT)
     if label:
         return f"{side_name}: {label}, {runs} from {when}"
     return f"{side_name}: {runs} from {when}"

@@ -274,7 +274,7 @@ def _broken_write_row(write: BrokenKey, name_of: NodeNames) -> NameValueRow:
 def _violation_rows(v: Verification) -> list[NameValueRow]:
     late = f"; {v.late:,} late" if v.late else ""
     return [
-        ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
+        ("lost", v.lost and count(v.lost), "bad"),
         ("seeded keys lost", v.lost_seeded and f"{v.lost_seeded:,} of the lost", "bad"),
         ("deletes lost", v.lost_deletes and f"{v.lost_deletes:,} of the lost (the keys came back)", "bad"),
         ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),

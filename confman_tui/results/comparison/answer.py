@@ -9,7 +9,7 @@ example because the machine was busy. It then *looks much worse*, and the answer
 verdict of better or worse. A change's ``speedup`` is above 1 if the new side is better. Its ``factor`` is the size of
 the change in either direction, and so at least 1.
 
-Examples: ``worse: throughput -12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change: writes 1.1× slower``.
+Examples: ``worse: throughput -12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change``.
 """
 
 from __future__ import annotations
@@ -21,7 +21,6 @@ from typing import NamedTuple
 
 from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.conditions import LARGE_FACTOR
 from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
 from confman_tui.results.comparison.model import (
     ComparisonUnit,
@@ -101,15 +100,10 @@ def _verdict_text(comparisons: Sequence[RunComparison]) -> str:
 
 
 def _no_clear_change_text(comparisons: Sequence[RunComparison]) -> str:
-    """Name the largest difference, and one that looks much worse."""
-    changes = filter(None, map(row_change, comparisons))
-    largest = max(changes, key=lambda change: change.factor, default=None)
-    if largest is None:
-        return NO_CLEAR_CHANGE if any(comparison.metrics for comparison in comparisons) else "not compared"
-    largest_text = ""
-    if not largest.looks_much_worse:
-        largest_text = _difference_text(largest, of_several_rows=len(comparisons) > 1)
-    return f"{NO_CLEAR_CHANGE}: {_joined(', ', largest_text, _much_worse_text(comparisons))}"
+    """Name no difference, since none is proven, unless one looks much worse."""
+    if not any(comparison.metrics for comparison in comparisons):
+        return "not compared"
+    return _joined(": ", NO_CLEAR_CHANGE, _much_worse_text(comparisons))
 
 
 def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
@@ -121,23 +115,19 @@ def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
     worse = [change for change in _changes_outside_band(comparisons) if change.verdict is ComparisonVerdict.WORSE]
     if worse and worse[0].factor * _NOTABLY_WORSE_FACTOR >= looking_worse[0].factor:
         return ""
-    return _difference_text(looking_worse[0], of_several_rows=True)
+    return _difference_text(looking_worse[0])
 
 
-def _difference_text(change: RowChange, *, of_several_rows: bool) -> str:
-    """Word a change without a verdict, such as ``read-1u looks 18× slower``."""
+def _difference_text(change: RowChange) -> str:
+    """Word a change that looks much worse, such as ``read-1u looks 18× slower``."""
     title = change.comparison.title
     if change.row.left_out is SidesFlaw.SLOWER_NODE:
         return f"{title} has a much slower node"
     if not _is_of_speed(change):
-        where = f" in {title}" if of_several_rows else ""
-        return f"{_subject_of(change)} {change_text(change)}{where}"
+        return f"{_subject_of(change)} {change_text(change)} in {title}"
     if change.factor == inf:
-        return f"{title} had no success" if change.speedup else f"{title} has no success"
-    if change.factor >= LARGE_FACTOR:
-        return f"{title} looks {change_text(change)}"
-    subject = title if of_several_rows else _subject_of(change)
-    return f"{subject} {change_text(change)}"
+        return f"{title} has no success"
+    return f"{title} looks {change_text(change)}"
 
 
 def _has_tested_verdict(comparisons: Sequence[RunComparison]) -> bool:

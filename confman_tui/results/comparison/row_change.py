@@ -7,7 +7,7 @@ from math import inf, log
 
 import msgspec
 
-from confman_tui.results.comparison.conditions import LARGE_FACTOR
+from confman_tui.results.comparison.conditions import LARGE_FACTOR, Flaw
 from confman_tui.results.comparison.metrics import CAPACITY, FAILURE_RATE, SPEED_METRIC_NAMES
 from confman_tui.results.comparison.model import (
     WITHHELD_VERDICTS,
@@ -88,7 +88,9 @@ def changes_in(comparison: RunComparison) -> Iterator[RowChange]:
             yield RowChange(comparison, row, (1 - row.new) / (1 - row.old) if row.old < 1 else inf, None)
         elif _sent_requests(comparison):
             left_out = row.verdict if row.verdict in WITHHELD_VERDICTS else row.left_out
-            yield RowChange(comparison, row, _speedup(row, row.old, row.new), row.band, str(left_out or ""))
+            # the word in JSON suggests failures, of which there may have been none
+            why = "small sample" if left_out is Flaw.FEW_SUCCESSES else str(left_out or "")
+            yield RowChange(comparison, row, _speedup(row, row.old, row.new), row.band, why)
 
 
 def _sent_requests(comparison: RunComparison) -> bool:

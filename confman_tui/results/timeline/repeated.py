@@ -16,7 +16,8 @@ from confman_tui.results.timeline.incidents import election_cost_s, election_lik
 
 Entry = tuple[str, Incident]
 """An entry of a timeline, after the label of its time."""
-_MOST_TELLING_FIRST = (IncidentKind.ELECTION, IncidentKind.OUTAGE, IncidentKind.FAULT)
+_PLURALS = {IncidentKind.ELECTION: "elections", IncidentKind.OUTAGE: "write downtimes", IncidentKind.FAULT: "faults"}
+"""What a repeated incident is called: after the first of these kinds that it has."""
 
 
 class RepeatedElection(NamedTuple):
@@ -26,7 +27,7 @@ class RepeatedElection(NamedTuple):
 
     @property
     def prefix(self) -> str:
-        return f"{self.times:,} times, the longest: " if self.times > 1 else ""
+        return f"{self.times:,} similar elections, the longest: " if self.times > 1 else ""
 
 
 def each_election_once(labelled: Sequence[tuple[str, Election]]) -> list[RepeatedElection]:
@@ -76,7 +77,7 @@ def _summary_of(occurrences: Sequence[Sequence[Entry]]) -> Entry:
     longest = max(occurrences, key=_cost_s)
     label, first = longest[0]
     kinds = {incident.kind for _, incident in longest}
-    kind = next((kind for kind in _MOST_TELLING_FIRST if kind in kinds), first.kind)
+    kind = next((kind for kind in _PLURALS if kind in kinds), first.kind)
     sentences = []
     for _, incident in longest:
         is_in_explanation = incident.kind is IncidentKind.FAULT and kind is IncidentKind.ELECTION
@@ -85,4 +86,5 @@ def _summary_of(occurrences: Sequence[Sequence[Entry]]) -> Entry:
     *earlier, last = sentences
     text = "".join(f"{sentence.removesuffix('.')}; " for sentence in earlier) + last
     which = "longest" if _cost_s(longest) else "first"
-    return label, Incident(first.at, kind, f"{len(occurrences):,} times, the {which}: {text}", _cost_s(longest))
+    repeated = f"{len(occurrences):,} similar {_PLURALS.get(kind, 'incidents')}"
+    return label, Incident(first.at, kind, f"{repeated}, the {which}: {text}", _cost_s(longest))

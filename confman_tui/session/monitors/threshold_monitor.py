@@ -21,12 +21,21 @@ class ThresholdMonitor:
     """Checks the thresholds of one run, if it has any. Used on the session's loop."""
 
     def __init__(
-        self, thresholds: Sequence[Threshold], scenario: str, engine: Engine, monitor: Monitor, emit: Sink, clock: Clock
+        self,
+        thresholds: Sequence[Threshold],
+        scenario: str,
+        engine: Engine,
+        monitor: Monitor,
+        emit: Sink,
+        clock: Clock,
+        *,
+        is_trial: bool = False,
     ) -> None:
         self.abort_reason = ""
         """The text of the failed threshold that ended the run; empty if none did."""
         self._live_thresholds = LiveThresholds(thresholds) if thresholds else None
         self._scenario = scenario
+        self._is_trial = is_trial
         self._engine = engine
         self._monitor = monitor
         self._emit = emit
@@ -59,7 +68,8 @@ class ThresholdMonitor:
         lacks_writes = self._lacks_writes(self._warmup_ended_at, load_until)
         broken = live.add_sample(sample, downtimes_s, elections, lacks_writes, disturbance)
         if broken or live.current_results != self._last_reported_results:
-            self._emit_state(live, broken)
+            # only the capacity search can tell what a failed threshold means for its trial
+            self._emit_state(live, () if self._is_trial else broken)
         if running and (ends := live.take_aborting_result()) is not None:
             self.abort_reason = threshold_failure_text(ends)
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.abort_reason))

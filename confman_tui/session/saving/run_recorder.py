@@ -154,7 +154,9 @@ class ScenarioRun:
         self.generator = RunGenerator(plan, self.standstills, emit, clock, has_remote_workers=has_remote_workers)
 
         # what can stop the run
-        self.threshold_monitor = ThresholdMonitor(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
+        self.threshold_monitor = ThresholdMonitor(
+            thresholds, plan.scenario, engine, cluster.monitor, emit, clock, is_trial=self.is_trial
+        )
         self._quota_guard = QuotaGuard(free_quota or QuotaSpace(), plan.value_bytes)
 
         # its files

@@ -13,7 +13,7 @@ from confman_tui.presentation.building.command_pages import command_pages, led_b
 from confman_tui.presentation.building.saved import ended_watch_page
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.page import ResultPage
-from confman_tui.presentation.printed_summary import brief_text, session_text, with_verdict_in_view
+from confman_tui.presentation.printed_summary import brief_text, session_text
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
@@ -76,14 +76,14 @@ class QuitActions(BaseApp):
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
         if len(result.parts) > 1:
             return session_text(session_page(result, earlier_runs), details_in, terminal, self._comparison_page(result))
-        pages = command_pages(result)
-        text = brief_text(pages, details_in, terminal)
-        return with_verdict_in_view(text, pages[0], terminal) if pages and terminal is not PLAIN else text
+        return brief_text(command_pages(result), details_in, terminal)
 
     def _comparison_page(self, result: CommandResult) -> ResultPage | None:
+        """Compare the suite with which the session ended, if it did, with the one before."""
         from confman_tui.commands.compared_suites import overview_of_last_suite  # not needed at the start
 
-        return overview_of_last_suite(RunStore(self.options.output_dir), {run.run_id for run in result.runs})
+        last_ids = {run.run_id for run in result.runs[-1:]}
+        return overview_of_last_suite(RunStore(self.options.output_dir), last_ids)
 
     def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
         """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said

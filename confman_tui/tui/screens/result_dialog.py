@@ -148,7 +148,7 @@ def head_block(page: ResultPage, *numbers: Section, with_tiles: bool = True) -> 
     failures, warnings and notes. Without tiles, the key metrics follow the first table, as in printed text."""
 
     def lines(width: int, theme: ThemeStyles) -> list[Content]:
-        shown = text.verdict_lines(page.head, width)
+        shown = text.verdict_lines(page.head.above_tiles() if with_tiles else page.head, width)
         for problem in page.file_problems:
             shown += text.paragraph(problem, width, "warn", "▲ ")
         for sentence in page.intro:

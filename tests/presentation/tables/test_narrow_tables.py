@@ -89,9 +89,7 @@ def test_a_whole_page_fits_and_cuts_nothing(names, width):
     assert all(name in text for name in names)
 
 
-@pytest.mark.parametrize(
-    "command", ["`etcdctl --endpoints http://127.0.0.1:2379 defrag`", "(confman-tui docs stale reads)"]
-)
+@pytest.mark.parametrize("command", ["`etcdctl --endpoints http://127.0.0.1:2379 defrag`", "(confman-tui worker)"])
 @given(WIDTHS, st.integers(0, 30))
 def test_a_command_is_not_broken(command, width, words_before):
     assert any(command in line for line in wrapped(f"{'word ' * words_before}{command} and more", width))

@@ -48,7 +48,6 @@ def test_the_table_of_a_series():
         "8 × connection refused",
         "",
         "Writes, read back",
-        "lost           0",
         "acknowledged   1,320",
         "read back      1,320 keys in 2.50 s",
         "rejected       8",

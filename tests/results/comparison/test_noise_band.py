@@ -18,7 +18,7 @@ from confman_tui.measurement.outcome import NodeOutcome
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.tables.comparison_notes import brief_notes
-from confman_tui.results.comparison.answer import changed_timings_text, overall_answer, row_answer
+from confman_tui.results.comparison.answer import change_text, changed_timings_text, overall_answer, row_answer
 from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.row_change import row_change
@@ -139,8 +139,9 @@ def test_a_smaller_change_keeps_its_json_value_and_is_no_clear_change(slower, te
     compared = compare_results(run(), slower)
     document = comparisons_document([compared])
     assert document["verdict"] == verdict
-    assert document["answer"].startswith("no clear change: ")
-    assert document["answer"].endswith(text)
+    looks_much_worse = text == "3× slower"
+    assert document["answer"] == "no clear change" + (f": write-10u looks {text}" if looks_much_worse else "")
+    assert change_text(row_change(compared)) == text
     assert document["answer"] == row_answer(compared)
 
 
@@ -160,7 +161,7 @@ def test_a_tail_or_the_median_of_a_mix_gets_no_verdict():
         (limited_by(Bottleneck.OTHER_PROGRAMS), "busy machine"),
         ({"totals": {"invalid": "a worker was lost"}}, "invalid results"),
         ({"totals": {"stopped_early": True}}, "an early stop"),
-        ({"totals": {"requests": 49, "writes_ok": 49}}, "few successes"),
+        ({"totals": {"requests": 49, "writes_ok": 49}}, "small sample"),
     ],
 )
 @pytest.mark.parametrize("count", [1, 3])
@@ -243,13 +244,13 @@ def test_a_worse_answer_names_no_unchanged_row_but_one_that_looks_much_worse():
     assert overall_answer([broken, stopped]).endswith("overall: worse: write-1u looks 18× slower")
 
 
-def test_the_headline_is_the_largest_change_also_if_every_row_is_left_out():
+def test_the_headline_names_no_gain_of_a_row_that_is_left_out():
     busy = limited_by(Bottleneck.OTHER_PROGRAMS)
     compared = [
         compare_results(run(10, name="write-1u", **busy), run(11, name="write-1u")),
         compare_results(run(31, **busy), run(10)),
     ]
-    assert overall_answer(compared) == "no clear change: write-10u looks 3.1× as fast"
+    assert overall_answer(compared) == "no clear change"
 
 
 def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():

@@ -75,7 +75,7 @@ def test_two_invocations_show_their_numbers_and_only_warn(tmp_path, capsys, how)
     command = repeated_labels(tmp_path, **how)
     assert main(command) == 0
     out, err = capsys.readouterr()
-    assert out.startswith("no clear change: ")
+    assert out.startswith("no clear change")
     assert "old: before, 5 runs (1 sample) from" in out
     assert "`confman-tui ab` alternates the sides" in " ".join(out.split())
     assert "\nthroughput req/s " in out

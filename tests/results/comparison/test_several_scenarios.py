@@ -38,11 +38,11 @@ def compared(folder, name, slower, turns=1, old=None, new=None, anyway=False):
     return compare_runs(*sides, anyway=anyway)
 
 
-def test_the_first_line_names_the_largest_change_and_the_bars_follow(tmp_path):
+def test_the_first_line_names_no_change_within_the_noise_and_the_bars_follow(tmp_path):
     slower = dict(zip(NAMES, (1.2, 0.5, 0.6, 1.7, 1.0), strict=True))
     text = brief_text([compared(tmp_path, name, factor) for name, factor in slower.items()])
     headline, table, *_ = text.split("\n\n")
-    assert re.fullmatch(r"▲ no clear change: write-10u 2(\.1)?× as fast · X or ab measures small changes", headline)
+    assert headline == "▲ no clear change · X or ab measures small changes"
     heading, *rows = table.splitlines()[:6]
     assert heading.split() == ["scenario", "req/s", "p50", "ms", "p99", "ms", "slower", "1×", "faster"]
     assert [row.split()[0] for row in rows] == list(NAMES)

@@ -108,10 +108,7 @@ async def test_a_failure_far_below_a_sustained_rate_makes_a_busy_search_unreliab
     limit = [*[Trial(200, TrialOutcome.SUSTAINED)] * 2, *[Trial(208, TrialOutcome.OVERLOADED)] * 2]
     found = Capacity("p99 < 50 ms", "writes/s", (*outvoted, *limit))
     assert found.result_text.startswith("unreliable: sustains 200") is is_unreliable
-    assert (
-        found.result_text.endswith(f"{BUSY}: 30 writes/s was over the limit, although 200 was sustained")
-        is is_unreliable
-    )
+    assert found.result_text.endswith(f"{BUSY}: 30 writes/s was not sustained, although 200 was") is is_unreliable
 
 
 @pytest.mark.heavy

@@ -77,7 +77,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(tmp_path):
                     assert words in text
                 assert text.count("█") > 20, "the area of its requests"
             text = whole_text(board)
-            for words in ("throughput", ":6200 elected", "1.62 s write downtime", "before the fix", "a processor"):
+            for words in ("throughput", ":6200 elected", "┃ 1.62 ± ", "before the fix", "a processor"):
                 assert words in text
             box = screen.query_one(Box)
             await at_the_end(board, box)
@@ -98,7 +98,7 @@ async def test_enter_opens_the_proof_of_a_warning_and_then_closes_the_result(tmp
     async with open_screen(tmp_path) as board:
         screen = await open_first(board)
         assert "→ try fewer users" in board.text()
-        assert "enter shows the proof" in board.text()
+        assert 'enter shows the proof of "' in board.text()
         assert bound.reason not in whole_text(board)
         await board.press("enter")
         assert bound.reason in " ".join(whole_text(board).split())

@@ -86,7 +86,7 @@ async def test_after_a_the_table_has_each_change_and_one_key_opens_the_compariso
         assert board.app.screen.query_one(Box).max_scroll_y == 0
         await board.press("c")
         answer, _, heading, _, *rows = board.app.clipboard.splitlines()
-        assert answer.startswith("**⚠️ no clear change: ")
+        assert answer.startswith("**⚠️ no clear change")
         assert heading == "| scenario | req/s | p50 ms | p99 ms | verdict |"
         assert [row.split()[1] for row in rows] == list(ALL)
         assert "&#" not in board.app.clipboard
