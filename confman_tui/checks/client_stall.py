@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 
 from confman_tui.core.text.numbers import counted
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note
 
@@ -26,7 +27,12 @@ class ClientStall(NamedTuple):
     def value_text(self) -> str:
         """The stall as text, such as ``7.02 s (10 users)``."""
         users = f" ({counted(self.users, 'user')})" if self.users else ""
-        return f"{'≥ ' if self.is_lower_bound else ''}{self.seconds:.2f} s{users}"
+        return f"{self.seconds_text} s{users}"
+
+    @property
+    def seconds_text(self) -> str:
+        """Such as ``7.02``, or ``≥ 7.02``."""
+        return f"{'≥ ' if self.is_lower_bound else ''}{self.seconds:.2f}"
 
 
 class LongestStall(Note, frozen=True):
@@ -53,6 +59,16 @@ def worst_stall(results: Iterable[HasStall], *, is_lower_bound: bool = False) ->
         for part in results
         if part.client_stall_s is not None
     )
+
+
+def stall_around(election: Election) -> ClientStall | None:
+    """Return the longest stall that overlaps the election; None until it has been measured."""
+    return worst_stall([election], is_lower_bound=election.stall_unfinished)
+
+
+def own_stall_of(election: Election) -> ClientStall | None:
+    """Return the stall that began with the election."""
+    return None if election.has_others_stall else stall_around(election)
 
 
 def longest_stall(stalls: Iterable[ClientStall | None]) -> ClientStall | None:

@@ -112,6 +112,8 @@ class Election:
     """Whether only failed polls have suggested that the old leader was lost."""
     recover90_at_least_s: float | None = None
     """A lower bound of `recover90_s`, if throughput was not seen to come back. None without an earlier rate."""
+    stall_unfinished: bool = False
+    """Whether ``client_stall_s`` is a lower bound, because the stall's end was not seen."""
 
     @property
     def is_restart(self) -> bool:

@@ -138,6 +138,8 @@ class SecondSample(ShownPercentiles):
     """The numbers of the users that had a failed request or waited at least a second. Empty after `compacted`."""
     still_stalled: int = 0
     """How many stalled users are still waiting at the second's end."""
+    stall_unfinished: bool = False
+    """Whether a user was stopped in a stall."""
     named: Mapping[str, OperationSample] = field(default_factory=dict)
     """A locustfile's requests by type and name, such as ``GET /config``."""
     per_member: Mapping[str, int] = field(default_factory=dict)

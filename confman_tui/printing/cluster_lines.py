@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from confman_tui.checks.client_stall import worst_stall
+from confman_tui.checks.client_stall import stall_around
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, parts_text_with_advice
 from confman_tui.cluster.downtime.write_window import WriteWindow
@@ -79,7 +79,7 @@ def election_progress_line(
             return None
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
-            return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
+            return EventLine(now, "…", str(stall_around(election)), Topic.CLUSTER, level)
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stalled_writes_text(election, names), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):

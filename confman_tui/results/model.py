@@ -441,6 +441,12 @@ class DrillRound:
     """The longest time that a user went without a successful request."""
     stalled_users: int = 0
     """How many users had a failed request or waited for at least a second."""
+    stall_unfinished: bool = False
+    """Whether ``client_stall_s`` is a lower bound, because the stall's end was not seen."""
+
+    @property
+    def stall(self) -> ClientStall | None:
+        return worst_stall([self], is_lower_bound=self.stall_unfinished)
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,6 +9,7 @@ from confman_tui.cluster.node_logs import LogSource, LogState
 from confman_tui.elections.text.details import detail_sentences, what_to_try_text
 from confman_tui.presentation.building.election_sections import elections_section
 from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.observed_election import NAMES, ORIGIN, A, B, C, ObservedElection
 
@@ -126,6 +127,9 @@ def test_the_heading_has_the_client_stall_if_it_is_this_elections():
     election = voted().election(1.2, client_stall_s=7.23, stalled_users=10, stuck_writes=9)
     assert election_picture(election, 1, 1, NAMES).title_parts[-1] == "client stall 7.23 s (10 users)"
     assert "--request-timeout" in what_to_try_text(election)
+    unfinished = replace(election, stall_unfinished=True)
+    assert election_picture(unfinished, 1, 1, NAMES).title_parts[-1] == "client stall ≥ 7.23 s (10 users)"
+    assert "≥ 7.23" in elections_table([unfinished], NAMES).rows[0]
     others = replace(election, has_others_stall=True)
     assert "7.23" not in repr(election_picture(others, 1, 1, NAMES))
     assert what_to_try_text(others) == ""

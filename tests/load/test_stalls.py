@@ -19,7 +19,7 @@ def test_think_time_is_no_stall():
     for at in (0, 60):
         meter.on_request_sent(0, at)
         meter.on_success(0, at + 0.25, "a")
-    assert meter.close_interval(100) == (0.25, [], 0)
+    assert meter.close_interval(100) == (0.25, [], 0, False)
 
 
 def test_failures_and_back_off_add_up_but_think_time_between_them_does_not():
@@ -27,17 +27,17 @@ def test_failures_and_back_off_add_up_but_think_time_between_them_does_not():
     meter.on_request_sent(3, 0)
     meter.on_failure(3, 2, Cause.TIMEOUT)
     meter.begin_think_time(3, 2.25)
-    assert meter.close_interval(30) == (2.25, [3], 1)
+    assert meter.close_interval(30) == (2.25, [3], 1, False)
     meter.on_request_sent(3, 60)
     meter.on_success(3, 60.5, "a")
-    assert meter.close_interval(61) == (2.75, [3], 0)
-    assert meter.close_interval(62) == (0, [], 0)
+    assert meter.close_interval(61) == (2.75, [3], 0, False)
+    assert meter.close_interval(62) == (0, [], 0, False)
 
 
 def test_a_request_in_flight_counts_before_it_ends():
     meter = StallMeter()
     meter.on_request_sent(0, 0)
-    assert meter.close_interval(5) == (5, [0], 1)
+    assert meter.close_interval(5) == (5, [0], 1, False)
 
 
 def test_in_an_open_loop_a_failed_user_waits_until_its_node_serves_anyone():
@@ -48,7 +48,7 @@ def test_in_an_open_loop_a_failed_user_waits_until_its_node_serves_anyone():
     for at, node in ((1, "b"), (4, "a")):
         meter.on_request_sent(1, at)
         meter.on_success(1, at, node)
-    assert meter.close_interval(50) == (4, [0], 0)
+    assert meter.close_interval(50) == (4, [0], 0, False)
 
 
 def test_workers_add_up_to_the_longest_stall_and_distinct_users_without_the_warm_up():
@@ -82,6 +82,28 @@ def test_a_request_that_has_waited_for_less_than_a_second_keeps_a_short_election
     log.add(totals.add(second_of(1, 2, users=5, client_stall_s=1.8, stalled=[0])))
     assert log.all_stalls_over(0.9)
     assert log.stall_between(0.1, 0.9) == ClientStall(1.8, 1)
+
+
+@pytest.mark.parametrize("succeeds", [True, False])
+def test_an_elections_stall_is_a_lower_bound_if_its_user_is_stopped_before_a_success(succeeds):
+    meter = StallMeter()
+    meter.on_request_sent(0, 1)
+    meter.on_failure(0, 8, Cause.TIMEOUT)
+    if succeeds:
+        meter.on_success(0, 8, "a")
+    meter.on_user_stopped(0, 8)
+    stalls = meter.close_interval(8)
+    second = second_of(1, 8, users=1, client_stall_s=stalls.longest_s, stalled=[0], stall_unfinished=stalls.unfinished)
+    log = StallLog()
+    log.add(RunTotals(0).add(second))
+    measured = log.with_client_stall(election(origin=1.0))
+    assert (measured.client_stall_s, measured.stall_unfinished) == (7, not succeeds)
+
+
+def test_a_stall_that_goes_on_is_a_lower_bound():
+    log = StallLog()
+    log.add(RunTotals(0).add(second_of(0, 2, users=1, client_stall_s=2, stalled=[0], still_stalled=1)))
+    assert log.stall_between(0, 1) == ClientStall(2, 1, is_lower_bound=True)
 
 
 @pytest.mark.parametrize(("origin", "is_others"), [(1.0, False), (4.0, True)])

@@ -127,6 +127,14 @@ def test_the_drills_table():
         assert note not in details
 
 
+def test_a_stall_whose_end_was_not_seen_is_a_lower_bound_and_so_is_the_median():
+    election = result_samples.election()
+    ended = DrillRound(1, 2, election.fault, True, "", election, client_stall_s=3.0)
+    unfinished = replace(ended, number=2, client_stall_s=7.0, stall_unfinished=True)
+    table = brief_rounds_table([ended, unfinished], NO_NAMES)
+    assert [row[-1] for row in table.rows[:3]] == ["3.00", "≥ 7.00", "≥ 5.00"]
+
+
 def test_an_imprecise_round_shows_its_margin():
     election = result_samples.election(without_writes_s=0.67, write_uncertainty_s=0.19)
     table = brief_rounds_table([DrillRound(1, 1, election.fault, True, "", election)], NO_NAMES)

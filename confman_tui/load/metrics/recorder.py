@@ -331,6 +331,7 @@ class Recorder:
         second.client_stall_s = stalls.longest_s
         second.stalled = stalls.stalled_users
         second.still_stalled = stalls.ongoing
+        second.stall_unfinished = stalls.unfinished
         second.hub_lag_s = hub_lag_s
 
         schedule = context.schedule

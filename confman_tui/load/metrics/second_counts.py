@@ -146,6 +146,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """The numbers of the users that had a failed request or waited at least a second."""
     still_stalled: UserCount = 0
     """How many stalled users are still waiting at the second's end."""
+    stall_unfinished: bool = False
+    """Whether a user was stopped in a stall."""
     named: Annotated[dict[Text, OperationCounts], Meta(max_length=100)] = {}
     """A locustfile's requests by type and name; `by_node` counts them too."""
     by_member: Annotated[dict[Text, dict[OperationKind, OperationCounts]], Meta(max_length=2 * MAX_NODES)] = {}
@@ -192,6 +194,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             add_counts(whole.unsent, part.unsent)
             whole.read_marks += _shift_marks(part.read_marks, part.start - whole.start)
             whole.slices += _shift_slices(part.slices, part.start - whole.start)
+            whole.stall_unfinished |= part.stall_unfinished
             for name in ("users", "redirected", "in_flight", "not_started", "rate", "still_stalled"):
                 setattr(whole, name, getattr(whole, name) + getattr(part, name))
             for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):

@@ -62,6 +62,7 @@ def sample_of(second: SecondCounts, *, is_warmup: bool) -> SecondSample:
         client_stall_s=second.client_stall_s,
         stalled=tuple(second.stalled),
         still_stalled=second.still_stalled,
+        stall_unfinished=second.stall_unfinished,
         error_texts=texts,
         error_causes={text: cause for _, cause, text in second.failures},
         named={name: _operation_sample(counts, None) for name, counts in second.named.items()},

@@ -28,6 +28,8 @@ class Stalls(NamedTuple):
     stalled_users: list[int]
     ongoing: int
     """How many users are still stalled at the end of the interval."""
+    unfinished: bool = False
+    """Whether a user was stopped in a stall, which would otherwise have gone on."""
 
 
 class StallMeter:
@@ -49,6 +51,7 @@ class StallMeter:
         self._idle_scanned_at: dict[str, float] = {}
         self._longest_s = 0.0
         self._stalled_users: set[int] = set()
+        self._has_unfinished_stall = False
 
     @property
     def are_all_failing(self) -> bool:
@@ -97,11 +100,14 @@ class StallMeter:
 
     def on_user_stopped(self, user: int, at: float) -> None:
         self.failed_wait_s = max(self.failed_wait_s, self._failing.get(user, 0.0))
+        if user in self._failing and (self._failing[user] >= STALL_THRESHOLD_S or self.are_all_failing):
+            self._has_unfinished_stall = True
         self.end_wait(user, at)
 
     def on_request_cut_off(self, user: int, sent_at: float, at: float) -> None:
         if at - sent_at >= STALL_THRESHOLD_S:
             self.cut_off_s.append(at - sent_at)
+            self._has_unfinished_stall = True
         self.on_user_stopped(user, at)
 
     def end_wait(self, user: int, at: float) -> None:
@@ -122,6 +128,9 @@ class StallMeter:
         counts again in the next interval."""
         waits = {user: self._wait_before_think_s.get(user, at - since) for user, since in self._waiting_since.items()}
         ongoing = self._failing.keys() | {user for user, waited_s in waits.items() if waited_s >= STALL_THRESHOLD_S}
-        stalls = Stalls(max([self._longest_s, *waits.values()]), sorted(self._stalled_users | ongoing), len(ongoing))
-        self._longest_s, self._stalled_users = 0.0, set()
+        longest_s = max([self._longest_s, *waits.values()])
+        stalls = Stalls(longest_s, sorted(self._stalled_users | ongoing), len(ongoing), self._has_unfinished_stall)
+        self._longest_s = 0.0
+        self._stalled_users = set()
+        self._has_unfinished_stall = False
         return stalls

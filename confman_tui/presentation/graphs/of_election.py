@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 import msgspec
 
-from confman_tui.checks.client_stall import ClientStall
+from confman_tui.checks.client_stall import own_stall_of
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted, seconds
@@ -193,7 +193,9 @@ def _cost_text(election: Election, elapsed_s: float | None) -> str:
 
 
 def _stall_text(election: Election) -> str:
-    stall = ClientStall(election.own_stall_s or 0.0, election.stalled_users)
+    stall = own_stall_of(election)
+    if stall is None:
+        return ""
     is_usual = stall.seconds < STALL_THRESHOLD_S and not (stall.seconds and stall.users)
     return "" if is_usual else str(stall)
 

@@ -62,6 +62,7 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) ->
         table = _rolling_restart_table(rounds, name_of)
     else:
         table = _election_table(rounds, name_of)
+    table = _with_unfinished_stalls_marked(table, rounds)
     if any(_needs_margin(round_) for round_ in rounds if round_.judged):
         table = _with_margins(table, rounds)
     table = _with_missed_writes(table, rounds)
@@ -93,6 +94,21 @@ def _notes_on_columns(rounds: Sequence[DrillRound]) -> Iterator[str]:
         yield f"downtime: seconds in which no write was acknowledged ({precision})"
     if any(round_.client_stall_s is not None for round_ in rounds):
         yield "stall: longest time in seconds that one user went without a successful request"
+
+
+def _with_unfinished_stalls_marked(table: Table, rounds: Sequence[DrillRound]) -> Table:
+    """Put ``≥`` before each stall that is a lower bound, and before the statistics that include one."""
+    place = table.heading.index("stall")
+    are_lower_bounds = [round_.stall_unfinished for round_ in rounds]
+    is_in_statistics = any(round_.stall_unfinished and round_.judged for round_ in rounds)
+    are_lower_bounds += [is_in_statistics] * (len(table.rows) - len(rounds))
+    rows = []
+    for row, is_lower_bound in zip(table.rows, are_lower_bounds, strict=True):
+        cells = list(row)
+        if is_lower_bound and cells[place]:
+            cells[place] = f"≥ {cells[place]}"
+        rows.append(cells)
+    return replace(table, rows=rows)
 
 
 def _needs_margin(round_: DrillRound) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from confman_tui.checks.client_stall import own_stall_of
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, name_list, seconds, two_decimals
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
@@ -102,7 +103,8 @@ def _text_cells(election: Election, name_of: NodeNames) -> tuple[str, ...]:
 
 def _client_cells(election: Election) -> tuple[str, ...]:
     missed = UNKNOWN_TEXT if election.writes_missed is None else f"{election.writes_missed:,.0f}"
-    return _downtime_cell(election), two_decimals(election.own_stall_s), missed
+    stall = own_stall_of(election)
+    return _downtime_cell(election), UNKNOWN_TEXT if stall is None else stall.seconds_text, missed
 
 
 def _notes_on_starts(elections: Sequence[Election]) -> Iterator[str]:

@@ -35,6 +35,10 @@ class _StallsInSecond(NamedTuple):
     """Whether no stall continues past the end of this second."""
     oldest_sent_at: float
     """When the oldest request in flight was sent. It may be a stall that is still too short to count."""
+    has_waiting_user: bool
+    """Whether a stalled user was still waiting at the end of this second, even if the load then ended."""
+    has_stopped_user: bool
+    """Whether a user was stopped in a stall."""
 
     def ends_stalls_up_to(self, at: float) -> bool:
         """Return whether every stall that began before ``at`` is over by the end of this second."""
@@ -64,6 +68,8 @@ class StallLog:
             user_mask=user_mask,
             settled=sample.users > 0 and not sample.still_stalled,  # without users, no worker reported in time
             oldest_sent_at=sample.end - sample.oldest_in_flight_s,
+            has_waiting_user=bool(sample.still_stalled),
+            has_stopped_user=sample.stall_unfinished,
         )
         self._seconds.append(second)
 
@@ -80,7 +86,7 @@ class StallLog:
 
     def stall_between(self, start: float, end: float) -> ClientStall | None:
         """Return this period's longest stall and number of stalled users; None if no load ran. A stall that continues
-        after ``end`` counts as far as it is known."""
+        after ``end`` counts as far as it is known, and is a lower bound if its end was not seen."""
         seconds = self._seconds_of_stalls(start, end)
         if not seconds:
             return None
@@ -88,7 +94,8 @@ class StallLog:
         for second in seconds:
             user_mask |= second.user_mask
         longest_s = max(second.longest_s for second in seconds)
-        return ClientStall(seconds=round(longest_s, 6), users=user_mask.bit_count())
+        is_lower_bound = seconds[-1].has_waiting_user or any(second.has_stopped_user for second in seconds)
+        return ClientStall(round(longest_s, 6), user_mask.bit_count(), is_lower_bound)
 
     def _seconds_of_stalls(self, start: float, end: float) -> list[_StallsInSecond]:
         """Return the seconds of this period, and those after it until the period's stalls are over."""
@@ -113,9 +120,12 @@ class StallLog:
         stall = self.stall_between(election.origin, election_end)
         if stall is None:
             return election
-        has_others_stall = not self._did_longest_stall_begin_in(election, election_end)
         return replace(
-            election, client_stall_s=stall.seconds, stalled_users=stall.users, has_others_stall=has_others_stall
+            election,
+            client_stall_s=stall.seconds,
+            stalled_users=stall.users,
+            stall_unfinished=stall.is_lower_bound,
+            has_others_stall=not self._did_longest_stall_begin_in(election, election_end),
         )
 
     def _did_longest_stall_begin_in(self, election: Election, election_end: float) -> bool:

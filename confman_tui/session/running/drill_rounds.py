@@ -163,7 +163,11 @@ class _RoundRunner:
         result = self._round_result(number, cycle, resumed, back)
         if still_down:
             result = replace(result, judged=False, reason=still_down)
-        return replace(result, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else result
+        if stall is None:
+            return result
+        return replace(
+            result, client_stall_s=stall.seconds, stalled_users=stall.users, stall_unfinished=stall.is_lower_bound
+        )
 
     async def _inject_when_steady(self) -> list[FaultCycle]:
         """Request the round's faults as soon as the cluster is steady; the leader's is first. Raises

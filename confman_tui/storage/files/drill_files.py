@@ -88,7 +88,7 @@ def _round_document(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
         "round": round_.number,
         "fault": fault.name if fault is not None else None,
         "node": fault.node if fault is not None else None,
-        **copied_fields(round_, "judged", "reason", "stalled_users", "no_return", "was_leader"),
+        **copied_fields(round_, "judged", "reason", "stalled_users", "stall_unfinished", "no_return", "was_leader"),
         **round_metrics(round_),
         "term_before": election.term_before if election is not None else None,
         "term_after": election.term_after if election is not None else None,

@@ -65,6 +65,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
         "diagnosis": diagnosis_document(election.diagnosis, names, election_advice_text(election)),
         "restart_away_s": rounded(election.restart_away_s),
         "recover90_at_least_s": rounded(election.recover90_at_least_s),
+        "stall_unfinished": election.stall_unfinished,
         "has_others_stall": election.has_others_stall,
         "was_deposed": election.was_deposed,
         "is_loss_presumed": election.is_loss_presumed,

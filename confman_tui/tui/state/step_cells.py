@@ -15,7 +15,7 @@ from confman_tui.presentation.tables.drill_table import faulted_node_name, winne
 from confman_tui.presentation.tables.series_table import trial_outcome_text
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
-from confman_tui.results.statistics.drill_rounds import round_downtime, round_metrics
+from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.tui.state.rows import Row
@@ -110,18 +110,18 @@ def with_result(step: ListedStep, result: ScenarioResult, trial: Trial | None = 
 
 def with_round(step: ListedStep, round_: DrillRound, name_of: NodeNames, limit_s: float | None) -> ListedStep:
     outcome, tone = _round_outcome(round_, limit_s)
-    stall_s = round_metrics(round_)["client_stall_s"]
+    stall = round_.stall
     cells = {
         "fault": numbers.UNKNOWN_TEXT if round_.fault is None else round_.fault.name,
         "node": faulted_node_name(round_, name_of),
         "winner": winner_name(round_, name_of),
         "downtime": _downtime_text(round_),
-        "stall": numbers.UNKNOWN_TEXT if stall_s is None else f"{two_decimals(stall_s)} s",
+        "stall": numbers.UNKNOWN_TEXT if stall is None else f"{stall.seconds_text} s",
         _RESULT.title: outcome,
     }
     reason = with_named_reasons(round_, name_of).reason
     facts = [outcome, f"write downtime {cells['downtime']}" if round_.judged else reason]
-    if stall_s is not None:
+    if stall is not None:
         facts.append(f"client stall {cells['stall']}")
     start = max(step.start, (round_.began or step.start) - _SHOWN_BEFORE_FAULT_S)
     return replace(step, cells=cells, start=start, tone=tone, summary=" · ".join(facts), result=round_)

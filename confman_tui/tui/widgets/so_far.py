@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from confman_tui.checks.client_stall import ClientStall, worst_stall
+from confman_tui.checks.client_stall import ClientStall, longest_stall, own_stall_of, stall_around
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election
@@ -65,7 +65,7 @@ def incidents_since(frame: Frame) -> Incidents:
     if last is not None and (own := _incidents_of(last, frame, outages, stalls)):
         return replace(own, election_count=len({election.origin for election in (*elections, last)}))
     of_load = (ClientStall(stall.seconds, stall.users) for stall in stalls)
-    return Incidents(None, outages, max(filter(None, (worst_stall(elections), *of_load)), default=None))
+    return Incidents(None, outages, longest_stall((*map(stall_around, elections), *of_load)))
 
 
 def _incidents_of(election: Election, frame: Frame, outages: Sequence[Outage], stalls: Sequence[Stall]) -> Incidents:
@@ -82,7 +82,7 @@ def _incidents_of(election: Election, frame: Frame, outages: Sequence[Outage], s
 def _stall_of(election: Election, stalls: Sequence[Stall]) -> ClientStall | None:
     """Return the election's client stall or, until that has been measured, the one that began with it so far."""
     if election.client_stall_s is not None:
-        return None if election.own_stall_s is None else ClientStall(election.own_stall_s, election.stalled_users)
+        return own_stall_of(election)
     own = (stall for stall in stalls if stall.start >= election.origin - _SAME_INCIDENT_S)
     return max((ClientStall(stall.seconds, stall.users) for stall in own), default=None)
 
@@ -98,9 +98,11 @@ def incident_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
         return []
     parts = _downtime_parts(frame, incidents, theme)
     if (stall := incidents.stall) is not None:
-        length = f"{'' if incidents.election else 'max '}{seconds(stall.seconds)}"
-        if _is_stall_of_election_open(frame.state, incidents.election):
+        length = seconds(stall.seconds)
+        if stall.is_lower_bound or _is_stall_of_election_open(frame.state, incidents.election):
             length = f"≥ {length}"
+        if incidents.election is None:
+            length = f"max {length}"
         style = f"bold {theme.warn}" if stall.users else theme.text
         short = f"stall {length}"
         parts.append(Part(f"client {short}", style, rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA))

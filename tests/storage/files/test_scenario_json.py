@@ -59,7 +59,7 @@ _KEYS = {
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users "
         "explanation diagnosis restart_away_s has_others_stall was_deposed events context injected_fault "
-        "is_loss_presumed recover90_at_least_s"
+        "is_loss_presumed recover90_at_least_s stall_unfinished"
     ),
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (
