@@ -85,6 +85,7 @@ def import_load_with(clock):
 
 def plan_of(job, operation):
     from confman_tui.load.run_model import RunPlan  # as older versions name it
+
     from confman_tui.settings.scenarios import Target
     from confman_tui.settings.workload import Workload
     from confman_tui.systems.interface import Access

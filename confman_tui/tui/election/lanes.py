@@ -81,6 +81,17 @@ def joined_cells(cells: Sequence[StyledCell]) -> Content:
     return Content.assemble(*(("".join(glyph for glyph, _ in run), style) for style, run in runs))
 
 
+def _with_label(lines: Sequence[str], choices: Sequence[str], column: int) -> list[str]:
+    """Add one of the indented ``choices`` to the last line or else below it, with a stroke up to ``column``."""
+    kept = list(lines)
+    added = choices[0]
+    for choice in choices:
+        if lines and choice[: len(lines[-1])].isspace():
+            added = kept.pop() + choice[len(lines[-1]) :]
+            break
+    return [*(line.ljust(column) + "│" for line in kept), added]
+
+
 class LaneDrawing:
     """The picture at one width."""
 
@@ -181,15 +192,30 @@ class LaneDrawing:
         return [Content.assemble(" " * self.indent, joined_cells(cells)), *self._labels_below(unlabelled)]
 
     def _labels_below(self, phases: Sequence[ElectionPhase]) -> list[Content]:
-        """Put each label as near to its phase's start as the other labels allow."""
-        labels = [phase_text(phase) for phase in phases]
-        if len(GAP.join(labels)) > self._width:
-            return wrap_pieces((Content.assemble((label, self._theme.text)) for label in labels), self._width)
-        text = ""
-        for index, phase in enumerate(phases):
-            rightmost = self._width - len(GAP.join(labels[index:]))
-            text = text.ljust(min(self.indent + self.column_of(phase.start_s), rightmost)) + labels[index] + GAP
-        return [Content.assemble((text.rstrip(), self._theme.text))] if text else []
+        """Tie each label to the middle of its phase. A label gets a line of its own only if it has no room beside the
+        one before it:
+
+            ──────────────┴┴───┘        ──────────────┴┴───┘
+            voting 0.02 s ┘  │          voting 0.02 s ┘  └ takeover 0.11 s
+             takeover 0.11 s ┘
+        """
+        lines: list[str] = []
+        column = -1
+        for phase in phases:
+            middle = self.indent + (self.column_of(phase.start_s) + self.column_of(phase.end_s)) // 2
+            column = max(middle, column + 1)
+            label = phase_text(phase)
+            to_the_left = f"{label} ┘".rjust(column + 1)
+            to_the_right = " " * column + f"└ {label}"
+            fits_left = len(to_the_left) == column + 1 <= self._width
+            choices = [to_the_left] if fits_left else []
+            if len(to_the_right) <= self._width:
+                choices.insert(0 if phase is phases[-1] else len(choices), to_the_right)
+            if not choices or any(len(line) > column for line in lines):
+                texts = (Content.assemble((phase_text(phase), self._theme.text)) for phase in phases)
+                return wrap_pieces(texts, self._width)
+            lines = _with_label(lines, choices, column)
+        return [Content.assemble((line, self._theme.text)) for line in lines]
 
     def legend(self) -> list[Content]:
         """Name the glyphs that are drawn and don't explain themselves."""

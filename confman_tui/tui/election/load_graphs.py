@@ -28,8 +28,8 @@ MIN_GRAPH_LINES = 7
 _CONTEXT_SHARE = 0.15
 _MIN_CONTEXT_S = 0.4
 """The graphs show the load for this share of the election, and at least so long, before and after it."""
-_MAX_STRETCH = 2.5
-"""To show the end of a client stall or of a dip in throughput, the graphs last up to so many times the election."""
+_MAX_STRETCH = 1.3
+"""To show the end of a dip in throughput, the graphs last up to so many times the election."""
 _COLUMNS_PER_TICK = 12
 _LINE_GLYPHS = "⣀⠤⠒⠉"
 """A line at each height within a cell, from the bottom up."""
@@ -56,7 +56,7 @@ class ElectionLoad:
             return None
         if history.missing_detail_text(origin + picture.start_s):
             return None
-        recovered_s = max(picture.end_s, election.own_stall_s or 0.0, election.recover90_s or 0.0)
+        recovered_s = max(picture.end_s, election.recover90_s or 0.0)
         context_s = max(_MIN_CONTEXT_S, _CONTEXT_SHARE * (picture.end_s - picture.start_s))
         start_s = picture.start_s - context_s
         end_s = min(recovered_s, _MAX_STRETCH * picture.end_s) + context_s

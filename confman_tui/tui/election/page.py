@@ -31,6 +31,16 @@ _MAX_PARAGRAPH_WIDTH = 130
 _MIN_LOG_LINE_WIDTH = 70
 """The log lines are shown beside their events if this many columns are left."""
 _KEY_EVENTS = (ElectionEventKind.FAULT, ElectionEventKind.CAMPAIGN, ElectionEventKind.WIN, ElectionEventKind.STEP_DOWN)
+_KINDS_BY_IMPORTANCE = (
+    ElectionEventKind.WIN,
+    ElectionEventKind.FIRST_WRITE,
+    ElectionEventKind.FAULT,
+    ElectionEventKind.STEP_DOWN,
+    ElectionEventKind.TIMEOUT,
+    ElectionEventKind.CAMPAIGN,
+    ElectionEventKind.REJECTION,
+    ElectionEventKind.VOTE,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +131,16 @@ def election_page(
         list_rows=max(1, budget.rows),
         below=[*gap_above_notes, *hidden_votes, *notes],
     )
+
+
+def most_important_lines(page: ElectionPage, picture: ElectionPicture) -> list[ListLine]:
+    """Return what the list shows until the cursor moves: its first entry, and the most important that fit, in order."""
+    importance_by_kind = {kind: rank for rank, kind in enumerate(_KINDS_BY_IMPORTANCE, 1)}
+    least = len(importance_by_kind) + 1
+    rank_by_entry = {entry: importance_by_kind.get(row.event.kind, least) for entry, row in enumerate(picture.rows)}
+    rank_by_entry[0] = 0
+    by_importance = sorted(page.listed, key=lambda line: rank_by_entry.get(line.entry, least))
+    return sorted(by_importance[: page.list_rows], key=lambda line: line.entry)
 
 
 def _title_lines(picture: ElectionPicture, width: int, theme: ThemeStyles) -> list[Content]:

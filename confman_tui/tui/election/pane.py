@@ -13,7 +13,7 @@ from confman_tui.elections.events import ElectionEvent
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.load_graphs import ElectionLoad
-from confman_tui.tui.election.page import ElectionPage, ListLine, election_page, event_lines
+from confman_tui.tui.election.page import ElectionPage, ListLine, election_page, event_lines, most_important_lines
 from confman_tui.tui.text import wrap
 from confman_tui.tui.widgets.lines import Lines
 
@@ -105,6 +105,8 @@ class ElectionPane(Lines):
             return [Content.assemble((line, theme.text)) for line in ("", *wrap(self._placeholder, width, height))]
         page = self._page(self.picture, width, height, theme, self.load)
         visible = self._scroll_to_cursor(page)
+        if self._cursor == 0:
+            visible = most_important_lines(page, self.picture)
         self._entry_by_row = {row: line.entry for row, line in enumerate(visible, len(page.above) + 1)}
         lines = [*page.above, self._list_heading(page, self.picture, width, theme)]
         for line in visible:

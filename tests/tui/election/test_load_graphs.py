@@ -1,5 +1,7 @@
 """The load's graphs below an election's lanes."""
 
+from dataclasses import replace
+
 import pytest
 
 from confman_tui.clients.shown_names import NO_NAMES
@@ -32,6 +34,11 @@ def page_of(width, height, load):
 
 def test_an_election_without_load_has_no_graphs():
     assert load_of(has_requests=False) is None
+
+
+def test_the_election_keeps_half_of_the_axis_however_long_users_stall():
+    load = ElectionLoad.around(replace(ELECTION, client_stall_s=7.0, recover90_s=9.0), PICTURE, load_of().history)
+    assert PICTURE.end_s - PICTURE.start_s > (load.end_s - load.start_s) / 2
 
 
 def test_the_throughput_is_empty_below_the_write_downtime_and_the_fault_is_above_zero():

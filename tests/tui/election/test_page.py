@@ -11,10 +11,10 @@ from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
 from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis, Symptom, SymptomKind
 from confman_tui.elections.events import ElectionContext, ElectionEventKind
 from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState, with_present_state
-from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.presentation.graphs.of_election import election_picture, phase_text
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.lanes import SPAN_GLYPHS, LaneDrawing
-from confman_tui.tui.election.page import election_page, event_lines
+from confman_tui.tui.election.page import election_page, event_lines, most_important_lines
 from tests.support import screen_story
 from tests.support.election_stories import ORIGIN, OTHER, in_progress, logged, plain_election, split_vote
 
@@ -109,6 +109,29 @@ def test_a_crowded_election_fits_and_loses_nothing(width, height):
         "12 events",
     ):
         assert text.count(expected) == 1, expected
+
+
+def test_a_short_list_has_the_fault_the_win_and_the_first_write():
+    picture = picture_of(split_vote())
+    page = replace(page_of(picture, 78, 22), list_rows=3)
+    kinds = [picture.rows[line.entry].event.kind for line in most_important_lines(page, picture)]
+    assert kinds == [ElectionEventKind.FAULT, ElectionEventKind.WIN, ElectionEventKind.FIRST_WRITE]
+
+
+@pytest.mark.parametrize("width", [58, 78, 118, 198])
+@pytest.mark.parametrize("election", [plain_election, split_vote])
+def test_a_label_below_the_ruler_is_tied_to_its_phase(election, width):
+    picture = picture_of(election())
+    drawing = LaneDrawing(picture, width, LOOK)
+    ruler, *below = (line.plain for line in drawing.phase_ruler())
+    assert max(map(len, below)) <= width
+    for phase in picture.phases:
+        label = phase_text(phase)
+        if label in ruler:
+            continue
+        (line,) = (line for line in below if label in line)
+        tie = line.index(label) - 2 if f"└ {label}" in line else line.index(f"{label} ┘") + len(label) + 1
+        assert drawing.column_of(phase.start_s) <= tie - drawing.indent <= drawing.column_of(phase.end_s) + 1
 
 
 def test_nine_lanes_stay_above_the_events_at_80_by_24():
