@@ -331,7 +331,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(change, why, needed,
         await board.emit(change)
         assert f"election drill    needs {needed}" in board.text()
         await board.after_a_run()
-        assert "e election drill" not in board.text()
+        assert "drill" not in {hint.action for hint in board.app.key_hints()}
         await board.press("e")
         assert board.at_home()
         assert why in board.toasts()[-1]
@@ -590,6 +590,21 @@ async def test_keys_and_rows_are_clicked(tmp_path):
         await board.pilot.click(keys, offset=(place, 0))
         await board.pilot.pause()
         assert isinstance(board.app.screen, HelpDialog)
+
+
+@pytest.mark.heavy
+async def test_the_drills_key_is_back_once_a_killed_node_has_been_restarted(tmp_path):
+    async with open_screen(tmp_path, (120, 40)) as board:
+        start = board.clock.now
+        story = [event for _, event in screen_story.election_run(start)]
+        await board.emit(*story, PhaseChanged(Phase.IDLE, start + 58))
+        await board.drawn()
+        assert "e drill" not in board.lines()[-1]
+        restart = Fault(FaultKind.RESTART, LEADER, start + 59)
+        await board.emit(FaultCaused(restart), ClusterChanged(screen_story.view(start + 60, leader=1, term=7), 0.0))
+        await board.drawn()
+        assert "e drill" in board.lines()[-1]
+        assert "k kill leader" in board.lines()[-1]
 
 
 def test_no_two_actions_share_a_key_and_none_needs_ctrl():

@@ -67,6 +67,8 @@ def _label_for_view(action: str, context: KeyContext) -> str | None:
             return "change endpoints"
         case "rounds" if state.runner is not None and not context.is_drill_selected:
             return f"{state.runner.name} result" if state.runner.has_ended else "result so far"
+        case "drill":
+            return "drill"
         case "filter" if not context.log_shown:
             return "events"
         case "graphs" if context.menu_shown:
@@ -124,6 +126,8 @@ def _rank_without_focus(action: Action, context: KeyContext) -> int:
             return 5
         case "suite" if state.elections:
             return 5
+        case "drill" if state.elections:
+            return 3  # or the keys that an election brings would push it out
         case "rounds" if state.runner is not None:
             return 1
         case "failures" if context.failures_row is not None and context.failures_row.failures:
