@@ -46,7 +46,7 @@ class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
         if not parts:
             parts = [f"0 of {verdict.reads:,} reads stale"]
         if verdict.refused:
-            parts.append(f"{counted(verdict.refused, 'read')} failed")
+            parts.append(f"{verdict.refused:,} of this check's own reads failed")
         order = "not linearizable:" if is_violated else "linearizable," if verdict.conclusive else "undecided,"
         promise = verdict.promise if is_violated or verdict.stale else ""
         return "; ".join(filter(None, (f"{order} {', '.join(parts)}", verdict.note, promise)))

@@ -188,7 +188,7 @@ def test_the_finding():
         "1 before the node was ready), 1 missed the client's own write (read-your-writes)"
     )
     few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
-    assert finding_text(few) == "undecided, 0 of 5 reads stale, 3 reads failed; too few"
+    assert finding_text(few) == "undecided, 0 of 5 reads stale, 3 of this check's own reads failed; too few"
     assert few.word == "reads undecided"
 
 
