@@ -67,7 +67,7 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
     async with open_screen(tmp_path, size, found=False) as board:
         await after(board, 600.0)
         text = board.text()
-        assert "no request yet" not in text
+        assert "no request" not in text
         assert text.count("█") > 20, "the area of its requests"
         assert "✓ write-10u passed" in text
         assert ("0 of 3,088 acknowledged writes lost" if size[0] >= 120 else "0 lost") in text

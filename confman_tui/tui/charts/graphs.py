@@ -116,7 +116,7 @@ class TimePlot:
 class ThroughputPlot(TimePlot):
     """Plots requests per second: successful writes, the reads on top of them, and failures with a glyph per cause."""
 
-    placeholders: Sequence[str] = ("no request yet",)
+    placeholders: Sequence[str] = ("no request counted yet",)
     rate = ""
     """The requests per second of the run in view, with their unit; empty without such a run."""
 
@@ -158,7 +158,7 @@ class LatencyPlot(TimePlot):
     """Plots the percentiles of successful requests, the age of the oldest open request, and how long failed requests
     waited. A column that covers several steps shows their highest."""
 
-    placeholders: Sequence[str] = ("no request yet",)
+    placeholders: Sequence[str] = ("no request counted yet",)
     all_percentiles = False
     """Whether p95 and the maximum are drawn in addition to p50 and p99."""
     p99 = ""

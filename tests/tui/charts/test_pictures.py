@@ -462,7 +462,7 @@ def test_without_samples_there_is_nothing_to_draw():
     history = History()
     history.apply(events.ClusterChanged(view(T0, NodeState.LEADER, leader=NODES[0]), 0.0))
     for plot in (ThroughputPlot(), LatencyPlot()):
-        assert any("no request yet" in line for line in graph_texts(plot, history, TimeWindow().axis(T0)))
+        assert any("no request counted yet" in line for line in graph_texts(plot, history, TimeWindow().axis(T0)))
 
 
 def test_sparklines_show_hiccups_and_silence():
