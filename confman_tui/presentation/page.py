@@ -1,8 +1,8 @@
 """`ResultPage`: all that is shown of a result, as frozen values. `building/` makes it, and renderers lay it out.
 
 Every renderer keeps one order: the verdict, the numbers, the failures and warnings, the notes, and then all else. A
-page comes in three lengths: whole, `folded` (without the warnings' proofs and the lesser notes), and `brief` (folded,
-and with only the main tables)."""
+page comes in three lengths: whole, `folded` (without the warnings' proofs, the lesser notes and the tables that only
+add detail to another), and `brief` (folded, and with only the main tables)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Literal
 
 import msgspec
 
-from confman_tui.core.text.numbers import counted
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Evidence as Evidence
 from confman_tui.presentation.graphs.change_bars import ChangeBars
@@ -235,6 +235,8 @@ class Section:
     """Replaces ``table`` without ``--verbose``; None if that has no diagnostics of this program."""
     in_details: bool = False
     """Whether the TUI's details show this wide section although a brief page leaves it out."""
+    folded_as: str = ""
+    """If set, a folded page leaves the section out, and its hint calls it this."""
     in_html: bool = True
     """False if the HTML report has pictures in its place."""
     is_lead_brief: bool = True
@@ -372,20 +374,26 @@ class ResultPage:
         main_notes = self.main_notes
         return tuple(note for note in self.notes if note not in main_notes)
 
+    @property
+    def _sections_that_stay(self) -> tuple[Section, ...]:
+        return tuple(section for section in self.sections if not section.folded_as)
+
     def folded(self, opened_by: str = "") -> ResultPage:
-        """Return the page without the proofs of warnings and notes, and without the lesser notes. If it had any, a hint
-        names the key or flag by which they are opened."""
+        """Return the page without the proofs of warnings and notes, the lesser notes and the sections that fold. If it
+        had any, a hint names the key or flag by which they are opened."""
         left_out = []
         proven = [f'"{remark.kind}"' for remark in (*self.warnings, *self.main_notes) if remark.has_folded_proof]
         if proven:
             left_out.append(f"the proof of {', '.join(dict.fromkeys(proven))}")
         if self.lesser_notes:
             left_out.append(counted(len(self.lesser_notes), "more note"))
+        left_out += [section.folded_as for section in self.sections if section.folded_as]
         return replace(
             self,
             warnings=tuple(warning.in_short() for warning in self.warnings),
             notes=tuple(note.in_short() for note in self.main_notes),
-            folded_hint=f"{opened_by} shows {' and '.join(left_out)}" if left_out and opened_by else "",
+            sections=self._sections_that_stay,
+            folded_hint=f"{opened_by} shows {name_list(left_out)}" if left_out and opened_by else "",
         )
 
     def with_capacity_key(self, key: str) -> ResultPage:
@@ -407,7 +415,8 @@ class ResultPage:
         """Return the folded page without its details and passed checks. ``details_in`` says where they are, such as
         ``--verbose``."""
         footer = (*self.footer, *self.brief_caveats)
-        folded = self.folded("" if footer else details_in)  # a footer ends with that pointer
+        without_details = replace(self, sections=self._sections_that_stay)
+        folded = without_details.folded("" if footer else details_in)  # a footer ends with that pointer
         return replace(
             folded,
             warnings=tuple(_with_brief_evidence(warning, details_in) for warning in folded.warnings),

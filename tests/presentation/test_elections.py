@@ -116,7 +116,8 @@ def test_a_long_drill_explains_its_rounds_within_one_screen():
     text = on_terminal(drill)
     assert f"each round: The leader {EXPLAINED}" in unwrapped(text)
     assert text.count("was killed") == 1
-    assert "\nmax " in text
+    assert "\nmedian " in text
+    assert "max 1.46" in text
     assert len(text.splitlines()) <= MAX_LINES
 
 
@@ -144,7 +145,8 @@ def test_detection_and_voting_share_a_column_if_a_round_does_not_tell_them_apart
 
 def test_downtime_that_seems_shorter_than_its_election_has_its_margin():
     assert cells(rounds_table(rounds_of(plain_election(without_writes_s=1.39))))["±"] == "0.02"
-    assert "±" not in rounds_table(rounds_of(plain_election())).heading
+    as_long = plain_election(without_writes_s=1.45, first_write_s=1.45)
+    assert "±" not in rounds_table(rounds_of(as_long)).heading
 
 
 @pytest.mark.parametrize("table_of", [rounds_table, brief_rounds_table])

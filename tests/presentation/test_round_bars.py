@@ -43,6 +43,12 @@ def test_each_round_has_its_three_phases_on_one_scale():
     assert "░ detection  ▓ voting  █ takeover" in lines
 
 
+def test_a_phase_of_no_time_gets_no_cell():
+    line = bar_line(lines_of(rounds_of(plain_election(first_write_s=1.4, serving_s=1.4)), 120), 1)
+    assert line.endswith("1.20 + 0.20 + 0.00")
+    assert "█" not in line
+
+
 def test_what_was_not_observed_is_unknown():
     rounds = rounds_of(WITHOUT_DETECTION, WITHOUT_WRITE, WHOLE)
     rounds[2] = replace(rounds[2], judged=False, reason="stopped")

@@ -13,6 +13,7 @@ from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.downtime.measured import MeasuredDowntime, longest_of
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
+from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, recovery_table, rounds_table
 from confman_tui.results.model import DrillResult, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
@@ -125,6 +126,19 @@ def test_the_drills_table():
     for note in ("round 2: 127.0.0.1:6100 did not come back: not ready for 30 s", "round 3 inconclusive: too few"):
         assert note in first
         assert note not in details
+
+
+def test_a_folded_drill_has_one_table_of_rounds_and_says_where_the_other_is():
+    page = drill_page(_drill()).folded("enter")
+    assert [section.table.title for section in page.sections if "Rounds" in section.table.title] == [
+        "Rounds, in seconds"
+    ]
+    assert page.folded_hint.endswith("the rounds in detail")
+
+
+def test_a_downtime_that_is_shorter_than_its_phases_has_its_margin():
+    election = result_samples.election(without_writes_s=1.55, write_uncertainty_s=0.06)
+    assert "±" in brief_rounds_table([DrillRound(1, 1, election.fault, True, "", election)], NO_NAMES).heading
 
 
 def test_a_stall_whose_end_was_not_seen_is_a_lower_bound_and_so_is_the_median():

@@ -152,7 +152,8 @@ def round_details_section(rounds: Sequence[DrillRound], names: NodeNames) -> Sec
     table = rounds_table(rounds, names)
     said = brief_rounds_table(rounds, names).notes
     notes = [note for note in table.notes if note not in said]
-    return Section(replace(table, title="Rounds in detail", notes=notes), place="wide")
+    details = replace(table, title="Rounds in detail", notes=notes)
+    return Section(details, place="wide", folded_as="the rounds in detail" if rounds else "")
 
 
 def _explanations_of(rounds: Sequence[DrillRound], names: NodeNames) -> tuple[list[str], int]:

@@ -91,6 +91,8 @@ def draw_round_bar(bar: RoundBar, bars: RoundBars) -> SvgChart:
 def _phase_rectangles(phases: Sequence[ElectionPhase], width_per_s: float, height: float) -> Iterator[Markup]:
     x = 0.0
     for phase in phases:
+        if not phase.seconds:
+            continue
         width = max(phase.seconds * width_per_s, _MIN_PHASE_WIDTH)
         fill = shapes.fill(_PHASE_ROLES[phase.kind])
         yield tag("rect", tag("title", phase_text(phase)), fill=fill, x=x, width=width, height=height)

@@ -79,10 +79,10 @@ def _widest_remark(bars: RoundBars) -> int:
 
 
 def _drawn(bar: RoundBar, cells_per_s: float, bar_width: int) -> StyledLine:
-    """Give each phase at least one cell, so that a vote of milliseconds is seen. The longest pays for that."""
+    """Give each phase over 0.00 s at least one cell, so that a short vote is seen. The longest pays for that."""
     if not bar.phases:
         return []
-    cells = [max(1, round(phase.seconds * cells_per_s)) for phase in bar.phases]
+    cells = [max(1, round(phase.seconds * cells_per_s)) if phase.seconds else 0 for phase in bar.phases]
     total = min(bar_width, round(bar.phases[-1].end_s * cells_per_s))
     longest = cells.index(max(cells))
     cells[longest] = max(1, cells[longest] + total - sum(cells))

@@ -19,7 +19,7 @@ from itertools import zip_longest
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.silence import MIN_DOWNTIME_S
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
-from confman_tui.elections.record.phases import won_s
+from confman_tui.elections.record.times import times_of
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.presentation.tables.election_text import term_change_text
@@ -46,7 +46,7 @@ _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall
 _BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS = 8
-_BRIEF_TOTALS = ("median", "max", "total")
+_BRIEF_TOTALS = ("median", "total")
 _MISSED_TITLE = "writes missed"
 _NOTABLE_RECOVERY_S = 10.0
 _NOTABLE_RECOVERIES = 2
@@ -114,15 +114,16 @@ def _with_unfinished_stalls_marked(table: Table, rounds: Sequence[DrillRound]) -
 def _needs_margin(round_: DrillRound) -> bool:
     """Return whether the round's downtime must be shown with its ±.
 
-    That is so if it is imprecise, or if it would otherwise seem to end before the election was won. The latter can
-    happen because a downtime is the midpoint between two bounds, whereas an election's times are observed events.
+    That is so if it is imprecise, or if it would otherwise seem shorter than the sum of its election's phases. The
+    phases end with a write's response. The downtime ends at some time while that write was in flight, and we give the
+    midpoint.
     """
     downtime = round_downtime(round_)
     if downtime.is_imprecise:
         return True
     if round_.election is None or round_.rolling:
         return False
-    return 0.0 < round(downtime.seconds, 2) < round(won_s(round_.election) or 0.0, 2)
+    return 0.0 < round(downtime.seconds, 2) < (times_of(round_.election).first_write_s or 0.0)
 
 
 def _with_margins(table: Table, rounds: Sequence[DrillRound]) -> Table:
@@ -146,7 +147,7 @@ def _with_missed_writes(table: Table, rounds: Sequence[DrillRound]) -> Table:
 
 
 def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
-    """Tabulate what clients saw in the worst rounds, with the median and max of all, and why a round does not count."""
+    """Tabulate what clients saw in the worst rounds, with the median of all, and why a round does not count."""
     whole = rounds_table(rounds, name_of)
     narrow = whole
     for title in whole.heading:

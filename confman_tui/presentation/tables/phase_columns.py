@@ -13,10 +13,7 @@ TOTAL_TITLE = PHASE_NAMES["first_write_s"]
 RATE_TITLE = f"{PHASE_NAMES['recover90_s']} (s)"
 PHASE_TITLES = tuple(kind.value for kind in ElectionPhaseKind)
 """For `Table.summand_columns`."""
-PHASES_NOTE = (
-    "first write: seconds from the fault, and the sum of the phases; write downtime can begin sooner or later; "
-    "throughput back: from the fault until 90 % of the earlier rate"
-)
+PHASES_NOTE = "first write: seconds from the fault, and the sum of the phases; write downtime can begin sooner or later"
 
 
 def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float | None]]:

@@ -8,7 +8,7 @@ from typing import ClassVar
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
-from confman_tui.presentation.building.election_sections import round_details_section, rounds_section
+from confman_tui.presentation.building.election_sections import rounds_section
 from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table
@@ -63,7 +63,7 @@ class RoundsDialog(ResultWithElections):
         if state.drill_ended is None:
             rounds = rounds_section(done, names, explained=False)
             self.write("verdict", self._verdict_so_far, rounds, recovery_table(done, names))
-            self.write("rest", round_details_section(done, names))
+            self.write("rest")
         else:
             load = state.drill_ended.load
             named_load = load and replace(load, node_names=load.node_names or state.known_names.by_url)
