@@ -57,7 +57,7 @@ class RoundsDialog(ResultWithElections):
         if any(round_.rolling for round_ in done):
             self.query_one(Box).border_title = "rolling restart"
         elif faults := dict.fromkeys(round_.fault.name for round_ in done if round_.fault):
-            # a narrow table drops its column of faults
+            # the table of rounds has no column of faults
             self.query_one(Box).border_title = f"election drill · {', '.join(faults)}"
         self.offer_elections([round_.election for round_ in done if round_.election])
         if state.drill_ended is None:
