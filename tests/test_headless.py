@@ -106,6 +106,17 @@ def test_on_a_terminal_a_recurring_problem_has_one_line_and_members_have_their_n
     assert "kill node-1" in stream.getvalue()
 
 
+def test_members_that_need_the_same_advice_get_it_once():
+    health = ClusterHealth(1.0, ())
+    advice = "Give etcd a faster disk."
+    findings = [
+        SlowFsync(members=(name,), severity=Severity.WARNING, p99_ms=80.0, limit_ms=10.0, system_advice=advice)
+        for name in ("e1", "e2")
+    ]
+    lines = logged(*(HealthChanged(health, raised=(finding,)) for finding in findings))
+    assert [advice in line for line in lines] == [True, False]
+
+
 def logged(*events, **options):
     stream = Stream(False)
     printer = Printer(stream, **options)

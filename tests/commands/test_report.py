@@ -47,7 +47,7 @@ def test_html_goes_into_the_runs_folder(tmp_path):
 
 def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path):
     keep(tmp_path, "one")
-    assert report(tmp_path, "one", "--format", "markdown").startswith("## **✅ passed** · ")
+    assert report(tmp_path, "one", "--format", "markdown").startswith("## **✅ passed**\n")
     assert ElementTree.fromstring(report(tmp_path, "latest", "--format", "junit")).tag == "testsuites"
     assert report(tmp_path, "one", "-o", "-").startswith("<!doctype html>")
     assert (
@@ -59,7 +59,7 @@ def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path):
 @pytest.mark.parametrize(
     ("name", "flags", "start"),
     [
-        ("x.MD", [], "## **✅ passed** · "),
+        ("x.MD", [], "## **✅ passed**\n"),
         ("junit.xml", [], "<?xml"),
         ("x.htm", [], "<!doctype html>"),
         ("x.md", ["--format", "junit"], "<?xml"),
@@ -105,7 +105,7 @@ def test_markdown_is_appended_to_the_jobs_summary(tmp_path, monkeypatch):
         tmp_path, "one", "--format", "markdown", "-o", str(tmp_path / "one.md")
     )
     report(tmp_path, "one", "--format", "junit")
-    assert summary.read_text(encoding="utf-8").count("## **✅ passed** · ") == 2
+    assert summary.read_text(encoding="utf-8").count("## **✅ passed**\n") == 2
     monkeypatch.setenv(STEP_SUMMARY_VARIABLE, str(tmp_path))
     with pytest.raises(ResultsError, match=r"GITHUB_STEP_SUMMARY: .* can't be written"):
         report(tmp_path, "one", "--format", "markdown")
@@ -117,7 +117,7 @@ def test_several_are_compared(tmp_path):
         keep(tmp_path, name)
     text = report(tmp_path, "one", "two", "--format", "markdown")
     assert "| throughput req/s |" in text
-    assert text.count("## **✅ passed** · ") >= 2
+    assert text.count("## **✅ passed**\n") >= 2
     page = report(tmp_path, "one", "two", "-o", "-")
     assert "<h2>Compared</h2>" in page
     assert page.count('class="time-group"') == 2
@@ -211,7 +211,7 @@ def test_a_program_reports_on_its_own_runs(tmp_path):
     names = ("report.html", "report.xml", "report.md")
     assert lines == [*(f"report: {last.folder / name}" for name in names), "report: appended to GITHUB_STEP_SUMMARY"]
     assert not (first.folder / "report.html").exists()
-    assert summary.read_text(encoding="utf-8").startswith("## **✅ passed** · ")
+    assert summary.read_text(encoding="utf-8").startswith("## **✅ passed**\n")
 
 
 def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):

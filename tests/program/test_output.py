@@ -49,7 +49,7 @@ def test_a_stream_that_is_closed_or_left_ends_nothing(redirection, url, tmp_path
     ended = shell(redirection, url, tmp_path)
     assert ended.returncode == 0, ended.stderr
     assert "Traceback" not in ended.stderr
-    assert (" req/s, p50 " in ended.stdout) == (">&-" not in redirection)
+    assert ended.stdout.startswith("passed") == (">&-" not in redirection)
     assert_cleaned(url)
 
 

@@ -283,7 +283,7 @@ async def test_the_summary_after_a_second_suite_has_the_verdict_and_then_the_com
         assert (code, "no two comparable suites are saved" in refusal) == (2, True)
         cluster.write_delay_s = SLOWER_BY_S
         second = await request_scenarios(*opened, ALL)
-    overview = overview_of_last_suite(store, [run.run_id for run in (*first, *second)])
+    overview = overview_of_last_suite(store, [opened[0].result.runs[-1].run_id])
     lines = session_text(session_page(opened[0].result), "", PLAIN, overview).splitlines()
     answer, *rows = command(capsys, "compare")[1].splitlines()[:8]
     assert lines[0].startswith("✓ passed")

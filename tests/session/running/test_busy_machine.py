@@ -12,6 +12,7 @@ from confman_tui.core.errors import EXIT_GENERATOR_BOUND, Bottleneck
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.session.events import ThresholdsChanged
 from confman_tui.storage.runs.early_elections import EarlyElections
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
@@ -81,7 +82,8 @@ async def test_a_search_on_a_busy_machine_warns_at_once_and_ends_early(plant):
     assert ended.stderr.count(f"{BUSY}, so trials may not count") == 1
     assert ended.stderr.index("trials may not count") < ended.stderr.index("trial 2")
     assert sum(trial.failed_on_busy_machine for trial in found.trials) == 2
-    assert "unreliable" in ended.stdout.splitlines()[0]
+    assert f"{found.rps} writes/s (unreliable)" in ended.stdout.splitlines()[0]
+    assert not any(event.broken for event in ended.recorded.of(ThresholdsChanged)), "the search judges its trials"
     assert [line.split()[0] for line in ended.stdout.splitlines() if BUSY in line] == ["passed", "▲"]
     assert (ended.exit_code, "--workers" in ended.stdout) == (0, False)
 
