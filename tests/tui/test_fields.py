@@ -19,7 +19,7 @@ from tests.support.screen import open_screen
 pytestmark = pytest.mark.heavy
 
 DIALOGS = {
-    "u": ("users", "rate", "duration", "payload", "warmup", "repeat", "routing", "keepalive"),
+    "u": ("users", "rate", "duration", "payload", "warmup", "repeat", "routing", "keepalive", "count"),
     "e": ("rounds",),
     "n": ("entries",),
 }
@@ -38,7 +38,7 @@ TEXTS = st.one_of(
 WAYS: dict[str, Callable[[object], object]] = {
     "u": lambda got: (
         *(got.users, got.user_steps, got.rate, got.duration_s, got.payload_bytes, got.payload_steps),  # type: ignore[attr-defined]
-        *(got.warmup_s, got.repeat, got.routing, got.keepalive_s),  # type: ignore[attr-defined]
+        *(got.warmup_s, got.repeat, got.routing, got.keepalive_s, got.count),  # type: ignore[attr-defined]
     ),
     "e": lambda got: got.rounds if isinstance(got, Settings) else got[1],  # type: ignore[index]
     "n": lambda got: got.entries if isinstance(got, Settings) else got,

@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
 )
+_MIN_ROWS_FOR_SPACED_FIELDS = 24
+"""In a lower terminal, empty lines between the next runs' settings would push the buttons off the screen."""
 _DRILL_DESCRIPTIONS = {
     ROLLING_RESTART: "Each round restarts one member under write load, and waits until it has caught up and votes.",
     POWER_CUT: "Each round kills all nodes under write load, restarts them, and waits until all have caught up.",
@@ -163,6 +165,9 @@ class OverridesDialog(FormDialog[Settings]):
                     parameter.name, text, parameter.editable.hint, parameter.editable.placeholder
                 )
             yield from self.compose_buttons()
+
+    def on_resize(self) -> None:
+        self.set_class(self.size.height < _MIN_ROWS_FOR_SPACED_FIELDS, "tight")
 
     def read_form(self) -> Settings:
         return from_fields(self.field_texts())

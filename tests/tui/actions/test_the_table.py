@@ -197,6 +197,8 @@ async def test_the_table_lists_the_trials_alone_and_the_scenarios_above_the_firs
     async with open_screen(tmp_path, size, found=False) as board:
         table = board.app.dashboard.table
         await board.play(split_after(search, ScenarioStarted, 3)[0])
+        if size == (80, 24):  # where the search's graph needs the table's rows
+            await board.press("t")
         await shows(board, "↑ scenarios")
         titles, *rows = table.render().plain.splitlines()
         assert "rate" in titles
