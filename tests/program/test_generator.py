@@ -61,8 +61,9 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     assert 3 <= bound["seconds"] <= 4
     assert bound["reason"].startswith(("the load thread used", "event-loop lag"))
     assert "fewer users" in bound["advice"]
-    assert sum(ended.stderr.count(f"read-10u: {label}: ") for label in {case.label for case in errors.Bottleneck}) >= 1
-    assert f"✗ {errors.Bottleneck(bound['bottleneck']).label} for" in ended.stdout
+    label = errors.Bottleneck(bound["bottleneck"]).label
+    assert [line for line in ended.stderr.splitlines() if label in line] == ended.stderr.splitlines()[-1:]
+    assert f"✗ {label} for" in ended.stdout
     marks = [row["marks"] for row in rows]
     assert marks[0] == marks[1] == ""
     assert (
