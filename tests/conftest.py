@@ -37,6 +37,10 @@ WAITING_WITHIN = 2 / 3
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
 
+# Lists are fitted to the width in COLUMNS. A shell may export it, and readline passes it on to pytest's workers.
+os.environ.pop("COLUMNS", None)
+os.environ.pop("LINES", None)
+
 # The program leaves signals ignored that were so at its start, as these are in the background or under nohup.
 for number, usual in ((signal.SIGINT, signal.default_int_handler), (signal.SIGHUP, lambda *_: None)):
     if signal.getsignal(number) is signal.SIG_IGN:

@@ -32,7 +32,7 @@ SUITE = ["write-1u", "write-10u", "read-1u", "read-10u", "mixed-10u"]
 
 def environment(home: Path, **extra: str) -> dict[str, str]:
     """An environment in which nothing of the developer's own settings counts."""
-    # COLUMNS and LINES: the snapshot tests leave their own in this process, and they outweigh a terminal's size.
+    # COLUMNS and LINES would outweigh a terminal's size.
     others = ("CONFMAN_", "BENCH_", "XDG_", "COLUMNS", "LINES")
     kept = {name: value for name, value in os.environ.items() if not name.startswith(others)}
     return {
