@@ -2,17 +2,20 @@
 
 ``python -m tests.readme_pictures [FOLDER [NAME ...]]``, from the repository's folder, takes about three minutes;
 without a folder they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are
-pressed, and the program's own screenshot key saves what is on its screen. The animation is its terminal output.
+pressed, and the program's own screenshot key saves what is on its screen. The animation is its terminal output,
+and the report is shown by the Chromium on the PATH.
 """
 
 from __future__ import annotations
 
+import base64
 import sys
 import tempfile
 import time
 from pathlib import Path
 
 from tests.support.animation import Recording
+from tests.support.chromium import chromium
 from tests.support.program import run
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
@@ -22,6 +25,7 @@ LAUNCHED_DRILL = ["drill", "--launch", "etcd", "--rounds", "3"]
 PICTURE_KEY = "\x1bOQ"
 """F2, as a terminal sends it."""
 ESCAPE = "\x1b"
+REPORT_SIZE = {"width": 1200, "height": 1300}
 
 
 def picture(screen: TerminalProgram, target: Path) -> None:
@@ -102,24 +106,31 @@ def runs_to_compare(home: Path) -> None:
 
 
 def comparison(screen: TerminalProgram, target: Path) -> None:
-    """Both suites, compared from the run history."""
+    """The two latest suites, as `C` compares them."""
     screen.wait_idle()
-    screen.press("h")
-    screen.wait_shows("after")
-    for key in (" ", " "):
-        screen.press(key)
-        time.sleep(0.7)
-    screen.press("c")
+    screen.press("C")
     screen.wait_shows("by percentile")
     time.sleep(2.0)
     picture(screen, target)
     screen.press(ESCAPE)
     time.sleep(1.0)
-    screen.press(ESCAPE)
-    time.sleep(1.0)
 
 
-PICTURES = {
+def report(home: Path, target: Path) -> None:
+    """The top of the HTML report of a run with a kill."""
+    arguments = ["--demo", "--demo-ports", "auto", "--headless", "--scenario", "write-10u", "--report", "html"]
+    done = run([*arguments, "--faults", "kill leader @5s for 5s"], home, timeout_s=120.0)
+    if done.returncode:
+        raise SystemExit(done.stderr)
+    (page,) = (home / "results").glob("*.html")
+    with chromium(home / "browser") as browser:
+        browser.size(**REPORT_SIZE)
+        browser.open(page)
+        target.write_bytes(base64.b64decode(browser.picture({"x": 0, "y": 0, **REPORT_SIZE})))
+    print(target)
+
+
+SCREENS = {
     "dashboard": animation,
     "election": election_view,
     "drill": drill,
@@ -128,20 +139,27 @@ PICTURES = {
 }
 
 
+def take_screen(name: str, home: Path, folder: Path) -> None:
+    if name == "compare":
+        runs_to_compare(home)
+    screen = TerminalProgram(LAUNCHED_DRILL if name == "launch" else DEMO, home)
+    suffix = "gif" if name == "dashboard" else "svg"
+    try:
+        SCREENS[name](screen, folder / f"{name}.{suffix}")
+        screen.leave()
+    finally:
+        screen.end()
+
+
 def main() -> None:
     """Take the named pictures, or all of them."""
     folder = Path(sys.argv[1] if len(sys.argv) > 1 else ".github")
-    for name in sys.argv[2:] or PICTURES:
+    for name in sys.argv[2:] or [*SCREENS, "report"]:
         with tempfile.TemporaryDirectory() as home:
-            if name == "compare":
-                runs_to_compare(Path(home))
-            screen = TerminalProgram(LAUNCHED_DRILL if name == "launch" else DEMO, Path(home))
-            suffix = "gif" if name == "dashboard" else "svg"
-            try:
-                PICTURES[name](screen, folder / f"{name}.{suffix}")
-                screen.leave()
-            finally:
-                screen.end()
+            if name == "report":
+                report(Path(home), folder / "report.png")
+            else:
+                take_screen(name, Path(home), folder)
 
 
 if __name__ == "__main__":

@@ -31,10 +31,11 @@ def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], li
     def logged(finding: HealthFinding) -> bool:
         return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.member in unlisted
 
-    # a warning such as a slow fsync comes and goes with the load, so a session says it once
-    raised = [
-        one for one in event.raised if logged(one) and not (one.severity is Severity.WARNING and one in event.recurring)
-    ]
+    def is_repeated_warning(finding: HealthFinding) -> bool:
+        """A warning such as a slow fsync comes and goes with the load, so a session says it once."""
+        return finding.severity is Severity.WARNING and finding in event.recurring
+
+    raised = [finding for finding in event.raised if logged(finding) and not is_repeated_warning(finding)]
     # What a member reported ends when it goes down, but is not thereby fixed.
     down = {member.name for member in event.health.members if member.role is Role.DOWN}
     cleared = [
