@@ -11,7 +11,9 @@ cluster that alone makes a factor of 2. More keys multiply it by their ratio. A 
 Example: the new side's reads take 6 times as long. Only it ran on cold nodes, and it began with 1,500 keys against
 1,000. The band reaches from 2.5 × 2 × 1.5 = 7.5 times slower to 2.5 times as fast, so there is no verdict.
 
-Failed requests have a band too, in points instead of factors.
+Failed requests have a band too, in percentage points instead of factors: 5 points, or 50 for a side on cold nodes or a
+busy machine. Repeats whose ranges are apart can narrow it to 1 point. A verdict also takes 20 failures, without those
+of the client and those during a fault or an election. A scenario that no longer has any success is always worse.
 """
 
 from __future__ import annotations

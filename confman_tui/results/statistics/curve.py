@@ -2,6 +2,12 @@
 
 Each value of that setting is a *step*, a `SeriesPoint`, with a result for each scenario. Only a series over key counts
 runs several scenarios, so the functions on throughput read a step's first result.
+
+The knee is found with Kneedle. Scale the users and the throughput so that the largest of each is 1. Steady growth then
+lies on the diagonal, and the knee is the step that lies furthest above it, if that is far enough.
+
+Example: 10, 20 and 40 users get 500, 950 and 1,000 requests a second. Scaled, these are (0.25, 0.5), (0.5, 0.95) and
+(1, 1), which lie 0.25, 0.45 and 0 above the diagonal. So the knee is at 20 users.
 """
 
 from __future__ import annotations

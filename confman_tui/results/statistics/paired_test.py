@@ -7,7 +7,7 @@ drifts. A swap only flips the sign of that pair's differences.
 A *pattern* says which pairs are swapped. Pattern 0 swaps none, so it is the experiment as it was observed. Example: the
 differences (3, 1, 2) become (3, -1, 2) under the pattern that swaps the second pair, and their t falls from 3.5 to 1.1.
 
-The test is the step-down maxT of `joint_test`, for pairs:
+The test is Westfall and Young's step-down maxT, as in `joint_test`, but for pairs:
 
 1. Compute each metric's Student's t under each pattern, and multiply it by the metric's weight.
 2. For each pattern, take the largest t of all metrics. These maxima show how large a t gets by chance.
