@@ -1,4 +1,8 @@
-"""Finds out whether etcd endpoints serve the JSON gateway, gRPC or both. No password or token is sent."""
+"""Finds out whether etcd endpoints serve the JSON gateway, gRPC or both. No password or token is sent.
+
+With ``--protocol auto``, everything uses one protocol if any endpoint lacks the other. That happens with etcd's
+``--enable-grpc-gateway=false`` and ``--listen-client-http-urls``, and with certificates that the gateway refuses.
+"""
 
 from __future__ import annotations
 
