@@ -41,6 +41,7 @@ async def test_status_does_not_count_on_a_stuck_follower(name):
     assert (ended.exit_code, status["health"], status["max_failure_tolerance"]) == (14, "degraded", 0)
     if name == "stuck":
         assert status["findings"][0]["text"].endswith("not applying the log, and may be restoring a snapshot")
+        assert status["findings"][0]["advice"].startswith("Check its log")
 
 
 @pytest.mark.parametrize("name", ["healthy", "stuck"])

@@ -54,7 +54,7 @@ class NotReadyBehindBalancer(HealthFinding, frozen=True, kw_only=True):
 
 
 class MemberStalled(HealthFinding, frozen=True, kw_only=True):
-    usual_advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
+    usual_advice = "Check its log, its disk, its link to the leader and, on etcd, whether it is being defragmented."
     kind: Problem = Problem.MEMBER_STALLED
     condition: str
     """The member's `MemberHealth.problem_text`."""
