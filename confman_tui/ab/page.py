@@ -7,10 +7,20 @@ from dataclasses import replace
 from functools import partial
 from itertools import chain
 
-from confman_tui.ab.answer import UNDECIDED, is_in_answer
+from confman_tui.ab.answer import UNDECIDED, is_in_answer, sample_reasons_of
 from confman_tui.ab.model import Experiment, ExperimentSample
 from confman_tui.ab.result import ExperimentResult
-from confman_tui.ab.words import LEGEND, doubt_text, pairs_text, verdict_text
+from confman_tui.ab.words import (
+    LEGEND,
+    doubt_text,
+    method_text,
+    pairs_text,
+    retaken_text,
+    sample_counts_text,
+    sample_reason_text,
+    unread_variable_text,
+    verdict_text,
+)
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.advice import kind_and_advice
@@ -18,7 +28,7 @@ from confman_tui.presentation.building.checks import expected_reads_text
 from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.comparisons import GLYPH_BY_TONE, metrics_section
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
-from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.page import Badge, Headline, NoteWeight, Remark, ResultPage, Section, Table, TestCase, Tone
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.model import RunComparison
@@ -38,29 +48,46 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
     experiment = result.experiment
     reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
     warnings = list(_remarks_with_examples(reasons, experiment))
-    notes = [Remark("experiment", "note", text) for text in result.notes()]
-    intro = (result.sensitivity, result.beside, *result.identity_lines())
 
     comparisons = with_histograms or result.comparisons
     sections = [metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
+    if len(experiment.loads) == 1:  # the first line has this load's answer
+        sections = [replace(section, lead=()) for section in sections]
+    sections.append(Section.main(Table("", (), (), notes=result.identity_lines())))
     sections.append(Section(_samples_table(result), place="wide"))
-    is_tested = any(comparison.is_tested for comparison in comparisons)
-    sections.append(Section.main(Table("", (), (), notes=[LEGEND] if is_tested else [])))
+    caveats = [method_text(experiment)]
+    if any(comparison.is_tested for comparison in comparisons):
+        caveats.append(LEGEND)
 
     failed_samples = _first_failed_samples(experiment)
     return ResultPage(
         one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
         _experiment_headline(result, has_warnings=bool(warnings)),
-        intro=tuple(text for text in intro if text),
-        **remark_fields(warnings + notes),
+        **remark_fields([*warnings, *_notes(result)]),
         repeat_commands=tuple(dict.fromkeys(shell_line(sample.reproduce) for sample in failed_samples)),
         repeat_notes=repeat_notes(chain.from_iterable(sample.reproduce_needs for sample in failed_samples)),
         repeat_title="To repeat a sample that failed",
         sections=tuple(sections),
+        caveats=tuple(caveats),
         id=one_line(experiment.run_id, 120),
         test_cases=_experiment_cases(result),
         properties=(("answer", result.answer),),
     )
+
+
+def _notes(result: ExperimentResult) -> Iterator[Remark]:
+    experiment = result.experiment
+    if result.sensitivity:
+        yield Remark("smallest detectable change", "note", result.sensitivity)
+    is_any_metric_worse = any(comparison.is_worse for comparison in result.comparisons)
+    if is_any_metric_worse and not result.decision.worse and result.beside:
+        yield Remark("experiment", "note", result.beside, label="also worse")
+    for variable in result.possibly_unread_variables:
+        text = unread_variable_text(experiment, variable)
+        short = unread_variable_text(experiment, variable, with_quotes=False)
+        yield Remark("experiment", "note", text, short_cause="" if short == text else short, label="unread variable")
+    if experiment.retaken:
+        yield Remark("experiment", "note", retaken_text(experiment), weight=NoteWeight.OBSERVATION)
 
 
 def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experiment) -> Iterator[Remark]:
@@ -68,8 +95,11 @@ def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experim
     history of one key, from the first sample that had the violation."""
     findings = list(chain.from_iterable(sample.findings for sample in experiment.samples))
     shown_kinds = set()
+    counts_by_text = {sample_reason_text(kind): sample_counts_text(kind) for kind in sample_reasons_of(experiment)}
     for reason in reasons:
         (remark,) = remarks_of([reason], (), RemarkContext())
+        if not remark.is_failure:
+            remark = replace(remark, short_cause=counts_by_text.get(reason.finding.summary, ""))
         finding = next((finding for finding in findings if finding.word == reason.word), None)
         if finding is not None and finding.example is not None:
             kind, advice = kind_and_advice(finding)

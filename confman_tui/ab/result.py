@@ -142,11 +142,6 @@ class ExperimentResult:
         sides = [words.side_text(self.experiment, side) for side in SIDES]
         return list(filter(None, (*sides, words.differences_text(self.experiment))))
 
-    def notes(self) -> list[str]:
-        """Return what a reader must know about the variables, the retaken pairs and the method."""
-        variables = [words.unread_variable_text(self.experiment, name) for name in self.possibly_unread_variables]
-        return list(filter(None, (*variables, words.retaken_text(self.experiment), words.method_text(self.experiment))))
-
     def document(self) -> dict[str, Any]:
         """Return the output of ``--json``, which is also the content of ``experiment.json``."""
         verdict = self.verdict

@@ -55,7 +55,7 @@ def verdict_text(answer: Answer) -> str:
     """Return the answer without its metrics, such as ``B is worse than A``."""
     text = short_answer_text(answer)
     if answer.failure is not None:
-        return f"{text}: {_counts_text(answer.failure)}"
+        return f"{text}: {sample_counts_text(answer.failure)}"
     return f"{text} than A" if answer.worse or answer.better else text
 
 
@@ -172,11 +172,13 @@ def method_text(experiment: Experiment) -> str:
     return f"each sample: {cluster}, {warmup}, then {measurement}"
 
 
-def unread_variable_text(experiment: Experiment, variable: str) -> str:
+def unread_variable_text(experiment: Experiment, variable: str, *, with_quotes: bool = True) -> str:
     """Say that a variable may have had no effect, and quote what the nodes logged about it."""
     mentions = [mention for mention in experiment.log_mentions if mention.variable == variable]
     quoted = "; ".join(f'{mention.side}: "{one_line(mention.line, 240)}"' for mention in mentions)
-    logs = f"their logs name it: {quoted}" if quoted else "their logs don't name it, so check its spelling"
+    logs = "their logs name it" if quoted else "their logs don't name it, so check its spelling"
+    if quoted and with_quotes:
+        logs += f": {quoted}"
     return f"whether the nodes read the variable {one_line(variable, 80)} can't be known; {logs}"
 
 
@@ -210,10 +212,10 @@ def sample_reason_text(reason: SampleReason) -> str:
     """Count a failure or warning on each side, and give its first occurrence."""
     sample = reason.first_sample
     logs = f"; the nodes' logs are in the experiment's folder, under {sample.crash_log}" if sample.crash_log else ""
-    return f"{_counts_text(reason)} (pair {sample.pair}, {sample.side}: {reason.first_text}){logs}"
+    return f"{sample_counts_text(reason)} (pair {sample.pair}, {sample.side}: {reason.first_text}){logs}"
 
 
-def _counts_text(reason: SampleReason) -> str:
+def sample_counts_text(reason: SampleReason) -> str:
     """Name a failure or warning, and say in how many samples of each side it occurred."""
     counts = []
     not_run = ""

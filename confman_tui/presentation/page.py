@@ -312,7 +312,7 @@ class ResultPage:
     title: str
     head: Headline
     intro: tuple[str, ...] = ()
-    """Sentences that belong to the verdict, such as what the sides of an experiment are."""
+    """Sentences in place of a table of numbers, such as how much a hunt has tried."""
     warnings: tuple[Remark, ...] = ()
     """One for each reason of the verdict that does not follow from another, the worst first."""
     notes: tuple[Remark, ...] = ()

@@ -3,8 +3,10 @@
 import pytest
 
 from confman_tui.ab.model import Difference, LogMention, RetakenPair, SideDifferenceKind
+from confman_tui.ab.page import experiment_page
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.core.errors import ExitReason
+from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.pauses import Disturbance
 from tests.support.experiments import drifting_pairs, experiment_of, text_of
 
@@ -21,6 +23,10 @@ def with_metric(pairs, name, a, b):
         for side, value in zip(pair, (a, b * (1 + number / 500)), strict=True):
             side["write-stress-10u"][name] = value
     return pairs
+
+
+def brief_of(result):
+    return brief_text([experiment_page(result)], "--verbose", None)
 
 
 def words_of(result):
@@ -47,7 +53,7 @@ def test_more_memory_is_no_answer_but_fails_the_gate(gate, code, ending):
     assert result.answer.startswith("no difference shown, after 8")
     assert result.answer.endswith(ending)
     assert (result.verdict.exit_code, result.document()["worse"]) == (code, True)
-    assert "(worse)" in result.beside
+    assert "\n· also in B: peak memory +" in brief_of(result)
 
 
 @pytest.mark.parametrize("pairs", [3, 8])
@@ -87,7 +93,7 @@ def test_the_gate_does_not_pass_on_one_scenario_while_another_was_not_measured()
 )
 def test_equal_sides_are_an_aa_test_that_passes_no_gate_unless_it_was_asked_for(changes, code, state):
     result = result_of(drifting_pairs(8), fingerprints=("aaaa", "aaaa"), **changes)
-    assert "this is an A/A test" in text_of(result).split("\n\n")[0]
+    assert "this is an A/A test" in brief_of(result)
     assert (result.verdict.exit_code, result.verdict.state) == (code, state)
 
 
@@ -104,8 +110,12 @@ def test_other_sides_are_no_aa_test(changes):
     assert (result.verdict.exit_code, "A/A" in text_of(result)) == (0, False)
 
 
-def test_fingerprints_and_differences_are_at_the_top():
-    assert text_of(result_of(drifting_pairs(8), **GOGC)).split("\n\n")[0].splitlines()[-3:] == [
+def test_the_answer_is_followed_by_the_numbers_the_notes_and_the_sides():
+    answer, table, notes, sides = brief_of(result_of(drifting_pairs(8), **GOGC)).split("\n\n")
+    assert answer.startswith("no difference shown")
+    assert "\np50 ms" in table
+    assert notes.startswith("· smallest detectable change")
+    assert sides.splitlines() == [
         "A: old-build (fingerprint aaaa)",
         "B: new-build (fingerprint bbbb)",
         "what differs: variable GOGC: not set against 50",
@@ -117,6 +127,7 @@ def test_a_variable_without_effect_may_not_have_been_read():
     assert doubt + "don't name it" in words_of(result_of(drifting_pairs(8), **GOGC))
     logged = result_of(drifting_pairs(8), log_mentions=(LogMention("B", "GOGC", "unknown: GOGC"),), **GOGC)
     assert doubt + 'name it: B: "unknown: GOGC"' in words_of(logged)
+    assert "unknown: GOGC" not in brief_of(logged)
     assert doubt not in words_of(result_of(drifting_pairs(8, 0.5), **GOGC))
 
 

@@ -88,13 +88,13 @@ def test_each_row_agrees_with_itself(pairs, factor):
     assert factor or compared.is_worse
 
 
-def test_the_answer_comes_first_with_what_could_have_been_detected():
+def test_the_answer_comes_first_and_the_first_note_says_what_could_have_been_detected():
     result = ExperimentResult(experiment_of(drifting_pairs(8)))
-    first, second = text_of(result).splitlines()[:2]
+    first, *rest = text_of(result).splitlines()
     document = result.document()
     assert first == "no difference shown: throughput -1.2 %, p99 +1.2 %, after 8 pairs"
-    assert second == (
-        f"smallest detectable change: {100 * document['detectable']:.0f} % in throughput; "
+    assert next(line for line in rest if line.startswith("· ")) == (
+        f"· smallest detectable change: {100 * document['detectable']:.0f} % in throughput; "
         f"about {document['pairs_for_5_percent']} pairs would detect 5 %"
     )
     assert document["pairs_for_5_percent"] == document["pairs_for_small_change"] > 8

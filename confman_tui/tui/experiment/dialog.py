@@ -17,7 +17,7 @@ from confman_tui.results.comparison.metrics import METRICS
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
-from confman_tui.tui.screens.result_dialog import ResultDialog, head_block, remarks_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, remarks_block
 
 _INTERVAL_ROWS = 6
 _METRIC_BY_NAME = {metric.name: metric for metric in METRICS}
@@ -63,6 +63,7 @@ class ExperimentDialog(ResultDialog):
             partial(narrowing_intervals, list(filter(None, steps))),
             remarks_block(page.notes),
             *page.brief("").sections,
+            caveats_block(page),
         )
 
     def action_choose_metric(self, step: int) -> None:
