@@ -134,3 +134,14 @@ class LyingCluster:
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join(DEADLINE_S)
         self._loop.close()
+
+
+def losing_write(number_to_lose: int) -> PutRule:
+    """Return a rule that loses one write of the load."""
+    writes = WritesOfTheRun()
+
+    def lose(servers, number, namespace, key, value):
+        if writes.takes(namespace, key) and writes.count == number_to_lose:
+            servers.lose(namespace, key, 0, 1, 2)
+
+    return lose

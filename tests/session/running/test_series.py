@@ -22,7 +22,7 @@ from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.settings.volume import UnconfirmedVolumeError
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.limited_cluster import Limited
-from tests.support.lying_servers import Whole, WritesOfTheRun
+from tests.support.lying_servers import Whole, losing_write
 from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.session import open_session, run_command
 
@@ -45,17 +45,6 @@ def workload(tmp_path):
 
 def values_of_the_tier(cluster):
     return [value for (namespace, _), value in cluster.nodes[0].entries.items() if namespace[-3:].isdigit()]
-
-
-def losing_write(number_to_lose):
-    """Return a rule that loses one write of the load."""
-    writes = WritesOfTheRun()
-
-    def lose(servers, number, namespace, key, value):
-        if writes.takes(namespace, key) and writes.count == number_to_lose:
-            servers.lose(namespace, key, 0, 1, 2)
-
-    return lose
 
 
 async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_path):
