@@ -71,7 +71,13 @@ def _measurement_printer(settings: Settings) -> Printer:
     """Return the printer of a run, series or drill. With ``--json`` no summary is read, so the log stays."""
     rounds = (settings.rounds or 0) if settings.traits.runs_fault_rounds else 0
     bar = ProgressBar(len(settings.scenario_names), rounds)
-    return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json, verbose=settings.verbose)
+    return Printer(
+        sys.stderr,
+        bar,
+        with_log=settings.verbose or settings.json,
+        verbose=settings.verbose,
+        has_one_scenario=len(settings.scenario_names) == 1,
+    )
 
 
 class SessionTask(msgspec.Struct, frozen=True):

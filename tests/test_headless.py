@@ -16,6 +16,7 @@ from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.results.command import CommandResult
+from confman_tui.results.model import SeriesKind
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.events import (
@@ -140,6 +141,24 @@ def test_a_pipe_gets_a_short_line_for_each_run_and_only_the_incidents_that_we_di
         "cluster: 127.0.0.1:6100 down (refused)",
         "write-10u: 52%, 88 req/s, p99 110.4 ms, 2 failed",
     ]
+
+
+@pytest.mark.parametrize(
+    ("changes", "has_last_line"), [({}, False), ({"runs": 2}, True), ({"series_kind": SeriesKind.CAPACITY}, True)]
+)
+def test_a_pipe_leaves_the_speed_of_the_only_run_to_the_summary(changes, has_last_line):
+    started = ScenarioStarted("write-10u", START, 10, 60.0, 100, 1024, **changes)
+    lines = logged(started, ScenarioEnded(result()), with_log=False, verbose=False, has_one_scenario=True)
+    assert ("88.0 req/s" in lines[-1]) is has_last_line
+
+
+@pytest.mark.parametrize(("with_log", "verbose"), [(False, False), (True, False), (True, True)])
+def test_a_trial_that_missed_the_limit_has_not_failed(with_log, verbose):
+    missed = check_value(parse("write.p(99)<50ms"), 80_000.0)
+    ended = ScenarioEnded(result(thresholds=(missed,), is_trial=True), trial=True)
+    (line,) = logged(ended, with_log=with_log, verbose=verbose)
+    assert line.startswith("write-10u over the limit: ")
+    assert "threshold failed" not in line
 
 
 @pytest.mark.parametrize(("with_log", "verbose", "times"), [(False, False, 0), (True, False, 1), (True, True, 6)])

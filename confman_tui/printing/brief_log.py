@@ -43,18 +43,23 @@ def is_news(event: Event, line: EventLine) -> bool:
 class BriefLog:
     """The lines of a pipe, which has no progress bar: the news, the progress, and incidents that we did not cause."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, has_one_scenario: bool = False) -> None:
+        self._is_only_run = has_one_scenario
         self._has_run_started = False
         self._has_injected_in_run = False
 
     def follow(self, event: Event) -> None:
         if isinstance(event, events.ScenarioStarted):
             self._has_run_started = True
+            if event.runs > 1 or event.series_kind is not None:
+                self._is_only_run = False
             self._has_injected_in_run = False
         elif isinstance(event, events.FaultCaused) and event.fault.by != BY_OTHERS:
             self._has_injected_in_run = True
 
     def shows(self, event: Event, line: EventLine) -> bool:
+        if isinstance(event, events.ScenarioEnded) and self._is_only_run:
+            return False  # the summary follows, with the same verdict and speed
         if line.topic is not Topic.CLUSTER:
             return isinstance(event, _PROGRESS) or is_news(event, line)
         if not self._has_run_started:

@@ -12,6 +12,7 @@ from confman_tui.cluster.health.member_names import names_in
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
 from confman_tui.core.text.numbers import minutes_and_seconds
+from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.printing.brief_log import BriefLog, is_news
@@ -70,13 +71,19 @@ class Printer(WarningsOnlyPrinter):
     """Turns all events into lines, or into a progress bar."""
 
     def __init__(
-        self, stream: TextIO, bar: ProgressBar | None = None, *, with_log: bool = True, verbose: bool = True
+        self,
+        stream: TextIO,
+        bar: ProgressBar | None = None,
+        *,
+        with_log: bool = True,
+        verbose: bool = True,
+        has_one_scenario: bool = False,
     ) -> None:
         """``with_log`` keeps the lines that the summary otherwise stands in for."""
         super().__init__(stream, verbose=verbose)
         self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
         self._with_log = with_log
-        self._brief_log = BriefLog()
+        self._brief_log = BriefLog(has_one_scenario=has_one_scenario)
         self._said_limits: set[str] = set()
         """The labels of this machine's limits that a line has named."""
         self._given_advice: set[str] = set()
@@ -199,7 +206,7 @@ class Printer(WarningsOnlyPrinter):
             return ""
         if verdict.only_local_limit and not self._is_limit_to_be_said(verdict.only_local_limit):
             return ""
-        return verdict.main_label
+        return badge_of(verdict).reason
 
     # -- progress in a log
 

@@ -154,7 +154,9 @@ def _scenario_ended_line(result: ScenarioResult, names: NodeNames) -> EventLine:
         names.in_quoted_text(result.note),
         slower_failures_note(result),
     ]
-    notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
+    notes.append(comparison_line(result, short=True))
+    if not result.is_trial:  # its state says whether it kept the limit
+        notes.append(pass_fail_count_text(result.thresholds))
     text = " · ".join(
         [f"{name} {headline_of(result).sentence}", *(note for note in notes if note and note != Reason.STOPPED_EARLY)]
     )

@@ -53,7 +53,7 @@ def failed_twice_page():
 @pytest.mark.parametrize(
     ("build", "words"),
     [
-        (lambda: page_of(result(thresholds=(SLOW,))), "failed (threshold failed) p99<5ms was 110 ms"),
+        (lambda: page_of(result(thresholds=(SLOW,))), "failed (threshold failed) p99 was 110 ms"),
         (capacity_page, "passed sustains 200 writes/s"),
         (failed_twice_page, "failed (3 writes lost) also threshold failed"),
         (

@@ -44,7 +44,7 @@ from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, Th
 from confman_tui.results.series_text import series_headline_metrics
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
-from confman_tui.results.thresholds.text import current_value_text
+from confman_tui.results.thresholds.text import current_value_text, metric_text
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
@@ -68,6 +68,8 @@ def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> B
     is_stopped = verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
     glyph = STOPPED_GLYPH if is_stopped else _GLYPH_BY_STATE[verdict.state]
     badge = Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], verdict.main_label)
+    if verdict.state is State.OVER_LIMIT and verdict.main_reason == Reason.THRESHOLD_FAILED:
+        return replace(badge, reason="")  # the state says it, and nothing has failed
     # a warning's reason gives way to write downtime and client stall; a failure's reason never does
     if verdict.state is State.PASSED_WITH_WARNINGS and _affected_clients(tiles):
         badge = replace(badge, short_text="passed (warnings)")
@@ -134,13 +136,13 @@ def subject_of(verdict: Verdict, answer: str) -> str:
 
 
 def _failed_threshold_text(verdict: Verdict, results: Sequence[ScenarioResult]) -> str:
-    """Name the first threshold that failed, with its value, if that is the badge's reason."""
+    """Give the metric and value of the first threshold that failed, if that is the badge's reason."""
     if verdict.main_reason != Reason.THRESHOLD_FAILED:
         return ""
     for result in results:
         for threshold in result.thresholds:
             if threshold.state is ThresholdState.FAILED and threshold.value is not None:
-                return f"{threshold.expression} was {current_value_text(threshold)}"
+                return f"{metric_text(threshold)} was {current_value_text(threshold)}"
     return ""
 
 

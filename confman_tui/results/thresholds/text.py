@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from confman_tui.results.formatting import one_line
@@ -22,6 +23,7 @@ STATE_LABELS = {
     ThresholdState.PENDING: "not yet",
 }
 _MAX_SIGNIFICANT_DIGITS = 9
+_OPERATOR_AND_LIMIT = re.compile(r" *[<>=!]+[^<>=!]*$")
 
 
 def format_threshold_value(value: float, unit: Unit, limit: float | None = None) -> str:
@@ -70,6 +72,11 @@ def _significant_digits_text(value: float, digits: int) -> str:
 
 def threshold_glyph(threshold: ThresholdOutcome) -> str:
     return THRESHOLD_GLYPHS[threshold.state] if threshold.with_timeouts is None else "▲"
+
+
+def metric_text(threshold: ThresholdOutcome) -> str:
+    """Return ``write.p(99)`` for ``write.p(99)<50ms``."""
+    return _OPERATOR_AND_LIMIT.sub("", threshold.expression)
 
 
 def current_value_text(threshold: ThresholdOutcome) -> str:
