@@ -28,7 +28,17 @@ from confman_tui.presentation.building.checks import expected_reads_text
 from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.comparisons import GLYPH_BY_TONE, metrics_section
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
-from confman_tui.presentation.page import Badge, Headline, NoteWeight, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.page import (
+    Badge,
+    Headline,
+    NoteWeight,
+    Remark,
+    ResultPage,
+    Section,
+    Table,
+    TestCase,
+    Tone,
+)
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.model import RunComparison

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.hunt import words
 from confman_tui.hunt.model import SKIPPED, Happening, HuntTrial, Violation
@@ -138,48 +139,53 @@ def _other_violations(result: HuntResult) -> Iterator[OtherViolation]:
 def _notes_on_violation(seen: SeenViolation) -> Iterator[Remark]:
     shown = seen.shown_trial
     for text in shown.notes:
-        yield _note(text, NoteWeight.OBSERVATION)
+        yield _observation(text)
     if shown.setup.lose_unsynced and not seen.hunt.is_demo:
-        yield _note("if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out")
+        yield _qualifier("fsync", "if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out")
     first = seen.trials[0]
     if first.kept_data and not shown.kept_data:
-        yield _note(f"the nodes' data of trial {first.number} is in {first.kept_data}", NoteWeight.OBSERVATION)
+        yield _observation(f"the nodes' data of trial {first.number} is in {first.kept_data}")
 
 
-def _note(text: str, weight: NoteWeight = NoteWeight.QUALIFIER) -> Remark:
-    return Remark(_KIND, "note", text, weight=weight)
+def _observation(text: str) -> Remark:
+    return Remark(_KIND, "note", text, weight=NoteWeight.OBSERVATION)
+
+
+def _qualifier(label: str, text: str) -> Remark:
+    return Remark(_KIND, "note", text, label=label)
 
 
 def _notes(result: HuntResult) -> Iterator[Remark]:
     hunt = result.hunt
     if hunt.skipped:
-        yield _note(words.skipped_text(hunt))
+        yield _qualifier("--skip", words.skipped_text(hunt))
     busy_machine = words.busy_machine_text(hunt)
     if busy_machine:
-        yield _note(busy_machine)
+        yield _qualifier(Bottleneck.OTHER_PROGRAMS.label, busy_machine)
     if result.main is not None:
         yield from _notes_on_violation(result.main)
     ended_at_violation = result.main is not None and not hunt.keep_going
     if result.counted_trials and not ended_at_violation:
-        yield from map(_note, _notes_on_coverage(result))
+        yield from _notes_on_coverage(result)
 
 
-def _notes_on_coverage(result: HuntResult) -> Iterator[str]:
+def _notes_on_coverage(result: HuntResult) -> Iterator[Remark]:
     """Yield what the search has not tested, so that no reader takes it as proven."""
     hunt = result.hunt
     for left_out in hunt.left_out:
         if left_out.is_by_request and left_out.why != SKIPPED:  # --skip has a note of its own
-            yield left_out.why
+            yield _qualifier("patterns left out", left_out.why)
     unsynced = words.unsynced_text(result)
     if unsynced:
-        yield unsynced
+        yield _qualifier("how far fsync was tested", unsynced)
     if hunt.allowed_staleness:
-        yield f"stale reads are not a violation: {hunt.allowed_staleness}"
+        yield _qualifier("stale reads allowed", f"stale reads are not a violation: {hunt.allowed_staleness}")
     trial_notes: list[str] = []
     for trial in result.counted_trials:
         if not trial.violations:
             trial_notes += trial.notes
-    yield from dict.fromkeys(trial_notes)
+    for text in dict.fromkeys(trial_notes):
+        yield _qualifier("notes of trials", text)
 
 
 def _happenings_section(trial: HuntTrial | None, violation: Violation | None) -> Section:

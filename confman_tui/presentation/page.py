@@ -49,7 +49,7 @@ class NoteWeight(IntEnum):
     """Decides which notes a folded page keeps, the lowest first."""
 
     QUALIFIER = auto()
-    """A number or the verdict would mislead without it. It stays even beyond `MAX_NOTES`."""
+    """A number or the verdict would mislead without it. Beyond `MAX_NOTES` it is still named."""
     OBSERVATION = auto()
     """Something unusual happened."""
     BACKGROUND = auto()
@@ -164,7 +164,8 @@ class Remark:
     example: Table = NO_TABLE
     """What proves it, in rows of a time, a mark and a text."""
     label: str = ""
-    """A warning without its numbers, such as ``not steady``. Runs with the same label share one warning."""
+    """A warning without its numbers, such as ``not steady``. Runs with the same label share one warning. A note has one
+    if its ``kind`` does not say what it is about."""
     weight: NoteWeight = NoteWeight.QUALIFIER
     """Of a note."""
     links_manual: bool = True
@@ -364,10 +365,13 @@ class ResultPage:
 
     @property
     def main_notes(self) -> tuple[Remark, ...]:
-        """All qualifiers, and the weightiest other notes up to `MAX_NOTES` in all."""
-        qualifiers = sum(note.weight is NoteWeight.QUALIFIER for note in self.notes)
-        by_weight = sorted(self.notes, key=lambda note: note.weight)
-        return tuple(by_weight[: max(MAX_NOTES, qualifiers)])
+        """The `MAX_NOTES` weightiest notes. If there are more qualifiers, the last place names those left out."""
+        qualifiers = [note for note in self.notes if note.weight is NoteWeight.QUALIFIER]
+        if len(qualifiers) <= MAX_NOTES:
+            return tuple(sorted(self.notes, key=lambda note: note.weight)[:MAX_NOTES])
+        shown = qualifiers[: MAX_NOTES - 1]
+        labels = dict.fromkeys(note.label or note.kind for note in qualifiers[len(shown) :])
+        return (*shown, Remark("caveat", "note", f"further caveats: {', '.join(labels)}"))
 
     @property
     def lesser_notes(self) -> tuple[Remark, ...]:

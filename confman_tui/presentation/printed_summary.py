@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from confman_tui.presentation.tables.terminal import Terminal
 
 if TYPE_CHECKING:
-    from confman_tui.presentation.page import ResultPage
+    from confman_tui.presentation.page import ResultPage, Table
     from confman_tui.results.model import ScenarioResult
 
 MAX_LINES = 24
 """The height of a terminal, which the default summary of a result without a failure fits."""
+_LATEST_ROWS = 5
+"""The runs of a default suite."""
 
 
 class CommandOutput(NamedTuple):
@@ -61,11 +64,32 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
 
 
 def session_text(page: ResultPage, details_in: str, terminal: Terminal, comparison: ResultPage | None = None) -> str:
-    """Render a session's page, and below it the ``comparison`` of its last suite."""
-    pages = [page.brief(details_in)]
-    if comparison is not None:
-        pages.append(comparison)
-    return _render(pages, terminal)
+    """Render a session's page, cut to fit a screen, and below it the ``comparison`` of its last suite."""
+    brief = page.brief(details_in)
+    below = [] if comparison is None else [comparison]
+    spare_lines = MAX_LINES - len(_render([brief, *below], terminal).splitlines())
+    if spare_lines < 0:
+        (runs,) = brief.sections
+        table = _without_early_rows(runs.table, 1 - spare_lines)  # a line says how many are left out
+        brief = replace(brief, sections=(replace(runs, table=table),))
+    return _render([brief, *below], terminal)
+
+
+def _without_early_rows(table: Table, count: int) -> Table:
+    """Leave out up to ``count`` rows, those that passed first, but none that failed and none of the last suite's."""
+    early_tones = table.tones[:-_LATEST_ROWS]
+    passed = [index for index, tone in enumerate(early_tones) if tone == "good"]
+    with_warnings = [index for index, tone in enumerate(early_tones) if tone == "warn"]
+    left_out = set([*passed, *with_warnings][:count])
+    if len(left_out) < 2:  # no line would be saved
+        return table
+    kept = [index for index in range(len(table.rows)) if index not in left_out]
+    return replace(
+        table,
+        rows=[table.rows[index] for index in kept],
+        tones=[table.tones[index] for index in kept],
+        notes=[f"{len(left_out)} earlier runs are not shown", *table.notes],
+    )
 
 
 def _render(pages: Sequence[ResultPage], terminal: Terminal | None) -> str:

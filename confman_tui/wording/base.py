@@ -65,6 +65,8 @@ class Wording(ABC, Generic[_Statement]):
     causes, each has an `Advice` as a class attribute, and `advice_on` chooses among them."""
 
     statement_class: type[_Statement]
+    is_detail = False
+    """Whether it only itemizes another statement of its finding, and so belongs to the proof."""
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()

@@ -63,10 +63,17 @@ def finding_text(finding: Finding, names: NodeNames = NO_NAMES) -> str:
 
 
 def short_finding_text(finding: Finding, names: NodeNames) -> str:
-    """Return the `Wording.short_sentence` of a finding that has a single statement; else nothing."""
-    if len(finding.statements) != 1 or (statement := read_statement(finding.statements[0])) is None:
+    """Return the finding in short sentences and without details; nothing if that is no shorter."""
+    whole = statements_text(finding.statements, names)
+    if not whole:
         return ""
-    return wording_of(statement).short_sentence(statement, names)
+    sentences = []
+    for statement in filter(None, map(read_statement, finding.statements)):
+        wording = wording_of(statement)
+        if not wording.is_detail:
+            sentences.append(wording.short_sentence(statement, names) or wording.sentence(statement, names))
+    short = "; ".join(dict.fromkeys(sentences))
+    return "" if short == whole else short
 
 
 def notice_text(finding: Finding, names: NodeNames) -> str:

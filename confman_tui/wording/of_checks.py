@@ -22,7 +22,7 @@ from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import Advice, AdviceContext, Wording, in_brackets, look_at, nodes_text
 
 _HOW_READS_WAIT = "whether a read waits until its node has applied every acknowledged write, also on a new leader"
-_STRICTER_READS = "use linearizable reads where clients need the newest value"
+_STRICTER_READS = "use linearizable reads"
 
 
 class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):

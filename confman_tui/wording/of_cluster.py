@@ -86,7 +86,7 @@ class NodeNotServingWording(Wording[NodeNotServing]):
 
 
 class NodeOutOfServiceWording(Wording[NodeOutOfService]):
-    advice = Advice(Reason.NODE_OUT_OF_SERVICE, "read that node's log for those seconds")
+    advice = Advice(Reason.NODE_OUT_OF_SERVICE, "read its log")
 
     def sentence(self, found: NodeOutOfService, names: NodeNames) -> str:
         seconds = {_failure_text(found): found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
@@ -98,7 +98,7 @@ class NodeOutOfServiceWording(Wording[NodeOutOfService]):
 
 
 class ErrorRepeatedWording(Wording[ErrorRepeated]):
-    advice = Advice("repeated error", "read that node's log from where the error first appears")
+    advice = Advice("repeated error", "read its log from the first such line")
 
     def sentence(self, found: ErrorRepeated, names: NodeNames) -> str:
         return (
@@ -121,7 +121,13 @@ class WritesDidNotResumeWording(Wording[WritesDidNotResume]):
 
 
 class LongDowntimeWording(Wording[LongDowntime]):
-    advice = Advice("long write downtime", "read the nodes' logs for those seconds")
+    advice = Advice("long write downtime", "read the nodes' logs")
+
+    def short_sentence(self, found: LongDowntime, names: NodeNames) -> str:
+        when = " between runs" if found.is_between_runs else ""
+        return (
+            f"no write was accepted for {found.seconds:.1f} s{when}{in_brackets(found.why)}{_times_text(found.times)}"
+        )
 
     def sentence(self, found: LongDowntime, names: NodeNames) -> str:
         when = " between runs" if found.is_between_runs else ""
@@ -132,13 +138,16 @@ class LongDowntimeWording(Wording[LongDowntime]):
 class TimeWithoutLeaderWording(Wording[TimeWithoutLeader]):
     advice = Advice(Reason.NO_LEADER, LongDowntimeWording.advice.text, when="one leads again")
 
+    def short_sentence(self, found: TimeWithoutLeader, names: NodeNames) -> str:
+        return f"no leader for {found.seconds:.1f} s{_times_text(found.times)}"
+
     def sentence(self, found: TimeWithoutLeader, names: NodeNames) -> str:
         why = _usual_election_text(found.usual_s) if found.ended_by_election else "no election was seen"
         return f"there was no leader for {found.seconds:.1f} s; {why}{_others_text(found.times)}"
 
 
 class FrequentElectionsWording(Wording[FrequentElections]):
-    advice = Advice("frequent elections", "read each election's diagnosis, and the nodes' logs before it")
+    advice = Advice("frequent elections", "read their diagnoses")
 
     def sentence(self, found: FrequentElections, names: NodeNames) -> str:
         text = f"{found.count:,} elections began within {ceil(found.seconds)} s"
@@ -152,6 +161,10 @@ class FrequentElectionsWording(Wording[FrequentElections]):
 
 def _usual_election_text(usual_s: float) -> str:
     return f"an election usually takes under {usual_s:g} s"
+
+
+def _times_text(times: int) -> str:
+    return f", the longest of {times:,}" if times > 1 else ""
 
 
 def _others_text(times: int) -> str:
@@ -175,6 +188,9 @@ class ClusterNotObservedWording(Wording[ClusterNotObserved]):
 
 class PartNotObservedWording(Wording[PartNotObserved]):
     advice = Advice(Reason.NOT_OBSERVED, "run it again with a free core and free memory", "one of our processes failed")
+
+    def short_sentence(self, found: PartNotObserved, names: NodeNames) -> str:
+        return f"{found.subject} were not observed for {found.seconds:.1f} s of {found.total_s:.1f} s"
 
     def sentence(self, found: PartNotObserved, names: NodeNames) -> str:
         how_long = f"{found.seconds:.1f} s of {found.total_s:.1f} s"

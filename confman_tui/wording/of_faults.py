@@ -144,9 +144,7 @@ class FaultNotUndoneWording(Wording[FaultNotUndone]):
 
 
 class FaultOverlongWording(Wording[FaultOverlong]):
-    advice = Advice(
-        "fault lasted too long", "keep this program running, and make the command that undoes the fault quick"
-    )
+    advice = Advice("fault lasted too long", "keep this program running, and the undo command quick")
 
     def sentence(self, found: FaultOverlong, names: NodeNames) -> str:
         how_long = f"for {found.seconds:.1f} s instead of {found.asked_s:g} s"

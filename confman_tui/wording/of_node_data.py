@@ -23,7 +23,10 @@ from confman_tui.wording.base import Advice, NoteWording, Wording, nodes_text
 
 
 class DataInMemoryWording(Wording[DataInMemory]):
-    advice = Advice("data in memory", "set TMPDIR to a folder on a disk")
+    advice = Advice("data in memory", "put TMPDIR, or --demo-data, on a disk")
+
+    def short_sentence(self, found: DataInMemory, names: NodeNames) -> str:
+        return f"fsync costs nothing in RAM ({found.file_system})"
 
     def sentence(self, found: DataInMemory, names: NodeNames) -> str:
         return f"fsync costs nothing in RAM ({found.file_system}); put TMPDIR, or --demo-data, on a disk"
@@ -81,6 +84,7 @@ class NodeLostDataWording(NoteWording[NodeLostData]):
 
 class FileLostDataWording(NoteWording[FileLostData]):
     label = "unsynced data"
+    is_detail = True
 
     def sentence(self, found: FileLostData, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} lost {counted(found.bytes, 'byte')} of {found.file}"
@@ -88,6 +92,7 @@ class FileLostDataWording(NoteWording[FileLostData]):
 
 class MoreFilesLostDataWording(NoteWording[MoreFilesLostData]):
     label = "unsynced data"
+    is_detail = True
 
     def sentence(self, found: MoreFilesLostData, names: NodeNames) -> str:
         return f"{counted(found.count, 'more file')} lost data"

@@ -65,8 +65,11 @@ class CountNotReachedWording(Wording[CountNotReached]):
 
 class NeverSentWording(Wording[NeverSent]):
     advice = Advice(Reason.NEVER_SENT, "lower --rate, or add --users")
-    in_outage = advice.unless("after a fault or downtime", "let the run go on for longer, so that it can catch up")
+    in_outage = advice.unless("after a fault or downtime", "run for longer, to catch up")
     generator_bound = advice.unless("this machine was the limit", "remove that limit first")
+
+    def short_sentence(self, found: NeverSent, names: NodeNames) -> str:
+        return f"{found.count:,} of {found.due:,} requests were scheduled but never sent"
 
     def sentence(self, found: NeverSent, names: NodeNames) -> str:
         return f"{found.count:,} of {found.due:,} requests were scheduled but never sent: they are not in the results"
@@ -80,14 +83,17 @@ class NeverSentWording(Wording[NeverSent]):
 
 
 class RequestsHungWording(Wording[RequestsHung]):
-    advice = Advice(Reason.REQUESTS_HUNG, "give the locustfile's requests a timeout, or give Locust a stop timeout")
+    advice = Advice(Reason.REQUESTS_HUNG, "set a request or stop timeout")
+
+    def short_sentence(self, found: RequestsHung, names: NodeNames) -> str:
+        return f"left out: {counted(found.count, 'request')} that still hung"
 
     def sentence(self, found: RequestsHung, names: NodeNames) -> str:
         return f"the results leave out {counted(found.count, 'request')} that still hung when the users were stopped"
 
 
 class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
-    advice = Advice(Reason.REQUESTS_FAILED, "look up their cause, and read the nodes' logs")
+    advice = Advice(Reason.REQUESTS_FAILED, "read the nodes' logs")
 
     def sentence(self, found: UnexplainedFailures, names: NodeNames) -> str:
         error = names.in_quoted_text(shown_error_text(found.error or ""))

@@ -88,8 +88,8 @@ class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
 
 
 class NotSteadyWording(Wording[NotSteady]):
-    advice = Advice(Reason.NOT_STEADY, "look at the graphs of the run's report for when it changed")
-    climbed = advice.unless("throughput climbed", "leave the climb out with --warmup")
+    advice = Advice(Reason.NOT_STEADY, "see the graphs")
+    climbed = advice.unless("throughput climbed", "use --warmup")
     generator_bound = advice.unless("it fell while this machine was the limit", "remove that limit first")
 
     def sentence(self, found: NotSteady, names: NodeNames) -> str:
@@ -97,7 +97,7 @@ class NotSteadyWording(Wording[NotSteady]):
 
     def advice_on(self, found: NotSteady, context: AdviceContext) -> Advice:
         if found.trend.last_rps > found.trend.first_rps:
-            return replace(self.climbed, text=f"leave the climb out with {context.more_warmup}")
+            return replace(self.climbed, text=f"use {context.more_warmup}")
         if any(run.generator_bound for run in context.runs):
             return self.generator_bound
         return self.advice

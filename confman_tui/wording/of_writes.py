@@ -133,6 +133,9 @@ class RejectedWritesUnreadWording(Wording[RejectedWritesUnread]):
 class LateWaitSkippedWording(Wording[LateWaitSkipped]):
     advice = RejectedWritesUnreadWording.skipped
 
+    def short_sentence(self, found: LateWaitSkipped, names: NodeNames) -> str:
+        return f"the last {found.seconds:.1f} s of --late were skipped"
+
     def sentence(self, found: LateWaitSkipped, names: NodeNames) -> str:
         return f"the last {found.seconds:.1f} s of the wait for late effects of rejected writes (--late) were skipped"
 

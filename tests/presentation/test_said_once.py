@@ -7,11 +7,13 @@ import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_DATA_LOSS, Bottleneck, Reason
+from confman_tui.faults.unsynced_report import FileLostData, UnsyncedDataLost
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.failure_causes import Cause, ServerReply
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text, session_text
@@ -81,6 +83,25 @@ def test_a_session_of_any_length_keeps_its_violations_and_has_the_verdict_once()
     assert "reads of #42: not linearizable" in text
     assert text.startswith("✗ failed")
     assert text.count("✗ failed") == 1
+
+
+def test_early_runs_that_did_not_fail_give_way_to_fit_a_terminal():
+    lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
+    bound = result(generator_bound=GeneratorBound(3, "a busy core", "fewer users"))
+    text = summary(lossy, bound, *[run(500)] * 38)
+    shown = [int(number) for number in re.findall(r"(?m)^\S+ +#(\d+) ", text)]
+    assert len(text.splitlines()) == MAX_LINES
+    assert shown == [1, 2, *range(43 - len(shown), 41)]
+    assert f"\n{40 - len(shown)} earlier runs are not shown\n" in text
+
+
+@pytest.mark.parametrize(("bound_runs", "where"), [(2, "write-1u, write-2u"), (4, "4 of 5 runs"), (5, "all 5 runs")])
+def test_many_runs_with_one_warning_are_counted(bound_runs, where):
+    runs = [result(f"write-{users}u") for users in range(1, 6)]
+    bound = GeneratorBound(3, "a busy core", "fewer users")
+    page = page_of(*(replace(run, generator_bound=bound) for run in runs[:bound_runs]), *runs[bound_runs:])
+    assert f"\n▲ {where}: limited by this machine → " in brief_text([page], "", TERMINAL)
+    assert ("in write-1u, write-2u, write-3u, write-4u" in render_text([page])) is (bound_runs == 4)
 
 
 def test_the_details_are_those_of_the_headline():
@@ -221,3 +242,16 @@ def test_a_stop_is_in_the_first_line(parts, findings):
 
 def test_what_ran_to_its_end_is_not_called_stopped():
     assert "stopped" not in summary(drill(), search(TrialOutcome.SUSTAINED, stopped=False), user_series({1: 9}))
+
+
+def test_findings_without_their_run_are_listed_with_the_worst_first():
+    findings = [Finding("reads", status, "what was found") for status in FindingStatus]
+    assert [remark.status for remark in finding_remarks(findings)] == ["failed", "inconclusive", "warning", "passed"]
+
+
+def test_the_files_that_lost_unsynced_data_are_the_proof_of_its_note():
+    lost = (UnsyncedDataLost(kills=1, bytes=900), FileLostData(nodes=NODES[:1], file="journal", bytes=900))
+    page = page_of(result(findings=(Finding.of_check("unsynced data", FindingStatus.WARNING, *lost),)))
+    assert re.search(r"\n· unsynced data: 900 \w+ lost in 1 kill of a node\n", brief_text([page], "", TERMINAL))
+    for text in in_full(page):
+        assert "lost 900 bytes of journal" in text

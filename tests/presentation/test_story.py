@@ -139,7 +139,7 @@ def test_advice_names_no_flag_that_is_given_or_does_not_apply():
     def on_trend(run):
         return next(remark.advice for remark in scenarios_page([run]).warnings if remark.kind == Reason.NOT_STEADY)
 
-    assert on_trend(calm(trend=Trend(10, 100))).endswith("with --warmup")
+    assert on_trend(calm(trend=Trend(10, 100))).endswith("use --warmup")
     assert on_trend(calm(trend=Trend(10, 100), warmup_s=2.0)).endswith("a longer --warmup")
     assert "--warmup" not in on_trend(calm(trend=Trend(100, 10)))
     assert "--rate" in advice_on(RequestsThrottled(1, 2, None), calm(rate=5.0))

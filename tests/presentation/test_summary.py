@@ -62,7 +62,7 @@ def drill(*checked, **changes):
 def test_a_result_has_the_verdict_then_its_numbers_then_failures_then_notes():
     hit = outcome(client_stall_s=1.7, stalled_users=10)
     assert shown(result(outcome=hit, thresholds=(SLOW,)), width=80).splitlines()[:15] == [
-        "✗ failed (threshold failed) · p99<50ms was 110 ms, 1.62 s write downtime, 0 lost",
+        "✗ failed (threshold failed) · p99 was 110 ms, 1.62 s write downtime, 0 lost",
         "",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
         "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
@@ -127,7 +127,7 @@ def test_a_warning_of_the_command_is_in_its_verdict():
 
 def test_of_several_scenarios_a_warning_names_its_own():
     text = shown(result("read-1u"), result("write-10u", thresholds=(SLOW,)))
-    assert text.startswith("✗ failed (threshold failed in write-10u) · p99<50ms was 110 ms, 2 scenarios")
+    assert text.startswith("✗ failed (threshold failed in write-10u) · p99 was 110 ms, 2 scenarios")
     assert "✗ write-10u: threshold p99<50ms failed" in text
 
 
@@ -378,7 +378,10 @@ def test_the_proof_of_a_warning_is_folded_and_that_of_a_failure_is_not():
 
 
 def notes_of(*weights):
-    notes = tuple(Remark("note", "note", f"note {number}", weight=weight) for number, weight in enumerate(weights))
+    notes = tuple(
+        Remark("note", "note", f"note {number}", weight=weight, label=f"topic {number}")
+        for number, weight in enumerate(weights)
+    )
     return replace(page_of(result()), notes=notes).folded("enter")
 
 
@@ -388,8 +391,13 @@ def test_the_three_weightiest_notes_stay():
     assert page.folded_hint == "enter shows 2 more notes"
 
 
-def test_a_note_that_qualifies_a_number_is_never_dropped():
-    assert len(notes_of(NoteWeight.OBSERVATION, *[NoteWeight.QUALIFIER] * 4).notes) == 4
+def test_the_third_note_names_the_qualifiers_that_have_no_room():
+    page = notes_of(NoteWeight.OBSERVATION, *[NoteWeight.QUALIFIER] * 4)
+    assert [note.cause for note in page.notes] == ["note 1", "note 2", "further caveats: topic 3, topic 4"]
+    assert page.folded_hint == "enter shows 3 more notes"
+
+
+def test_a_note_that_qualifies_a_number_comes_before_an_observation():
     unserved = tuple(NodeAvailability(node, 4.3, 1, Basis.POLLS) for node in NODES)
     text = shown(result(availability=unserved, verification=None, longest_failure_s=7.0))
     assert all(words in text for words in ("writes not verified", "12 more waited", "think time caps"))
@@ -399,7 +407,7 @@ def test_a_note_that_qualifies_a_number_is_never_dropped():
 def test_it_stays_within_16_lines_if_the_generator_limits_every_scenario():
     text = in_pipe(*(replace(one, generator_bound=BOUND) for one in suite()), verbose=False)
     assert text.startswith("passed with warnings (load generator at its limit): 5 scenarios")
-    assert "mixed-10u: load generator at its limit → try --workers 1" in unwrapped(text)
+    assert "all 5 runs: load generator at its limit → try --workers 1" in unwrapped(text)
     assert len(text.splitlines()) <= 16
 
 

@@ -75,8 +75,8 @@ def expected_reads_text(finding: Finding) -> str:
     if reads.promised is not False or reads.wrong or not (reads.stale or reads.unexplained):
         return ""
     if not reads.stale:
-        return "reads not linearizable; the system does not promise it"
-    return f"{reads.stale:,} of {counted(reads.reads, 'read')} stale; the system does not promise linearizable reads"
+        return "reads not linearizable, which the system allows"
+    return f"{reads.stale:,} of {counted(reads.reads, 'read')} stale, which the system allows"
 
 
 def _undecided_reads_text(reads: ReadsVerdict | None) -> str:

@@ -39,10 +39,12 @@ from confman_tui.results.pacing import THINK_TIME, pace_text
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import VerdictReason, finding_label, label_of
 from confman_tui.wording.base import in_brackets
+from confman_tui.wording.check_prefix import with_check_prefix
 from confman_tui.wording.finding_text import short_finding_text
 
 _BRIEF_EVIDENCE_LINES = 2
 _BRIEF_TRACEBACK_LINES = 33
+_MAX_PLACES_WIDTH = 24
 _PACED_WRITE_SCENARIOS = ("write-1u", "write-10u")
 _OBSERVING_CHECKS = (DOWNTIME, FAULTS_CHECK_NAME)
 """Their notes add to what the page shows. Those of any other check may limit what its pass is worth."""
@@ -75,21 +77,26 @@ def remarks_of(
         if finding.check in checks_with_warning or finding.check == STALL:  # a stall has a tile
             continue
         status: Status = "passed" if shown.status is FindingStatus.PASSED else "note"
-        remarks.append(_finding_remark(shown, status))
+        remark = _finding_remark(shown, status)
+        if status == "note":
+            remark = replace(remark, short_cause=_short_cause(finding, status, context.names))
+        remarks.append(remark)
     return remarks
 
 
 def finding_remarks(findings: Iterable[Finding], names: NodeNames = NO_NAMES) -> list[Remark]:
-    """Return findings as they are, for a check of a history without its run."""
-    return [_finding_remark(shown_finding(finding, (), names), finding.status.value) for finding in findings]
+    """Return findings as they are, for a check of a history without its run. The worst come first."""
+    remarks = [_finding_remark(shown_finding(finding, (), names), finding.status.value) for finding in findings]
+    return sorted(remarks, key=lambda remark: _severity_rank(remark.status))
 
 
-def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
-    """Return a page's ``warnings``, ``notes`` and ``passed_checks``. One cause is said once, with all that have it."""
+def remark_fields(remarks: Iterable[Remark], all_runs: Sequence[str] = ()) -> dict[str, Any]:
+    """Return a page's ``warnings``, ``notes`` and ``passed_checks``. One cause is said once, with the runs that have
+    it. Many runs are counted instead, if the labels of ``all_runs`` are given."""
     by_cause: dict[tuple[str, Status, str], list[Remark]] = {}
-    for remark in _with_each_warning_once(list(remarks)):
+    for remark in _with_each_warning_once(list(remarks), all_runs):
         by_cause.setdefault((remark.check, remark.status, remark.cause), []).append(remark)
-    merged = [replace(equal_remarks[0], where=_places_text(equal_remarks)) for equal_remarks in by_cause.values()]
+    merged = [_with_places(equal[0], equal, all_runs) for equal in by_cause.values()]
     merged.sort(key=lambda remark: _severity_rank(remark.status))
     return {
         "warnings": tuple(remark for remark in merged if remark.status not in ("note", "passed")),
@@ -103,7 +110,7 @@ def _severity_rank(status: Status) -> int:
     return list(STATUS_MARKS).index(status)
 
 
-def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
+def _with_each_warning_once(remarks: Sequence[Remark], all_runs: Sequence[str]) -> Iterator[Remark]:
     """Merge the remarks of several runs that have the same label, if one of them is a warning. The merged warning takes
     the place of the first. Failures have no label, so they are never merged here."""
     for remark in remarks:
@@ -117,7 +124,7 @@ def _with_each_warning_once(remarks: Sequence[Remark]) -> Iterator[Remark]:
         if not warnings or len(places) == 1:
             yield remark
         elif remark is warnings[0]:
-            yield _shared_warning(warnings, notes)
+            yield _with_places(_shared_warning(warnings, notes), warnings, all_runs)
 
 
 def _shared_warning(warnings: Sequence[Remark], notes: Sequence[Remark]) -> Remark:
@@ -141,7 +148,7 @@ def _shared_warning(warnings: Sequence[Remark], notes: Sequence[Remark]) -> Rema
     consequences: list[str] = []
     for warning in warnings:
         consequences += warning.consequences
-    return replace(shared, where=_places_text(warnings), advice="; ".join(advice), consequences=_distinct(consequences))
+    return replace(shared, advice="; ".join(advice), consequences=_distinct(consequences))
 
 
 def _distinct(texts: Iterable[str]) -> tuple[str, ...]:
@@ -150,6 +157,20 @@ def _distinct(texts: Iterable[str]) -> tuple[str, ...]:
 
 def _places_text(remarks: Iterable[Remark]) -> str:
     return ", ".join(_distinct(remark.where for remark in remarks if remark.where))
+
+
+def _with_places(shared: Remark, remarks: Sequence[Remark], all_runs: Sequence[str]) -> Remark:
+    """Say which runs have the remark. Except for a failure, a long list becomes a count and a line of the proof."""
+    listed = _places_text(remarks)
+    places = {remark.where for remark in remarks}
+    is_long_list = len(places) > 1 and len(listed) > _MAX_PLACES_WIDTH
+    can_be_counted = places <= set(all_runs) and len(set(all_runs)) == len(all_runs)
+    if shared.is_failure or not (is_long_list and can_be_counted):
+        return replace(shared, where=listed)
+    if len(places) == len(all_runs):
+        return replace(shared, where=f"all {len(all_runs)} runs")
+    evidence = replace(shared.evidence, notes=(f"in {listed}", *shared.evidence.notes))
+    return replace(shared, where=f"{len(places)} of {len(all_runs)} runs", evidence=evidence)
 
 
 def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
@@ -227,8 +248,16 @@ def _reason_remark(
 
     if status != "warning":
         return remark
-    short_cause = expected_reads_text(finding) or short_finding_text(finding, context.names)
+    short_cause = expected_reads_text(finding) or _short_cause(finding, status, context.names)
     return replace(remark, short_cause=short_cause, label=_warning_label(finding, context.names))
+
+
+def _short_cause(finding: Finding, status: Status, names: NodeNames) -> str:
+    """A warning's single short sentence stands by itself; anything else needs the name of its check."""
+    short = short_finding_text(finding, names)
+    if not short or (status == "warning" and len(finding.statements) == 1):
+        return short
+    return with_check_prefix(short, finding.check, status)
 
 
 def _warning_label(finding: Finding, names: NodeNames) -> str:

@@ -126,7 +126,7 @@ def _suite_page(results: Sequence[ScenarioResult], labels: Sequence[str]) -> Res
     return ResultPage(
         ", ".join(labels),
         scenarios_headline(results, labels=labels),
-        **_shared_fields(remarks, sections, results, [*totals, *measurement_notes(results, names)]),
+        **_shared_fields(remarks, sections, results, [*totals, *measurement_notes(results, names)], labels),
         **_repeat_fields(results),
         events=events_section(events),
     )
@@ -231,10 +231,11 @@ def series_page(series: RunSeries) -> ResultPage:
         elections_section([election for _, election in elections], names),
         *_reply_sections(steps, names),
     ]
+    labels = [where for where, _ in steps]
     return ResultPage(
         one_line(series.title, 120),
         series_headline(series),
-        **_shared_fields(remarks, sections, series.results, _series_caveats(series, steps)),
+        **_shared_fields(remarks, sections, series.results, _series_caveats(series, steps), labels),
         **_repeat_fields(series.results if series.capacity is None else [series]),
         events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
@@ -383,13 +384,17 @@ def _passed_checks(results: Sequence[ScenarioResult], names: NodeNames) -> list[
 
 
 def _shared_fields(
-    remarks: Sequence[Remark], sections: Sequence[Section], runs: Sequence[ScenarioResult], caveats: Sequence[str]
+    remarks: Sequence[Remark],
+    sections: Sequence[Section],
+    runs: Sequence[ScenarioResult],
+    caveats: Sequence[str],
+    labels: Sequence[str] = (),
 ) -> dict[str, Any]:
-    """Return the fields that every page on these runs has."""
-    system_notes = [Remark("caveat", "note", text) for text in result_notes.system_remarks(runs)]
+    """Return the fields that every page on these runs has. ``labels`` are what its remarks call the runs."""
+    system_notes = [Remark("caveat", "note", text, label="this system") for text in result_notes.system_remarks(runs)]
     protocols = result_notes.etcd_protocol_notes(runs)
     return {
-        **remark_fields([*remarks, *system_notes]),
+        **remark_fields([*remarks, *system_notes], labels),
         "sections": tuple(section for section in sections if section.table),
         "elections": tuple(chain.from_iterable(run.elections for run in runs)),
         "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),

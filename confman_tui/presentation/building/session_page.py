@@ -62,7 +62,7 @@ def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
     return ResultPage(
         "session",
         _headline(command, parts, len(leader_changes)),
-        **remark_fields(_remarks(command, parts, names)),
+        **remark_fields(_remarks(command, parts, names), [part.number for part in parts]),
         repeat_commands=_each_once(page.repeat_commands for page in pages),
         repeat_notes=_each_once(page.repeat_notes for page in pages),
         sections=(Section.main(_runs_table(parts, notes)),),
