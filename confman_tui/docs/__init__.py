@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import tomllib
+from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
@@ -25,12 +26,17 @@ _TERM_IN_PHRASE = (
     r".+ (alarm|worse|better)(?: than a)?",
     r"(cpu) .+",
     r"(.+ exit code) \d+",
+    r"[^\w\s] (.+)",  # ▲ slow fsync
+    r"\S*\d\S* (?:is |was )?(.+)",  # node-1 is no longer the leader
+    r"(.+?):? [≥≤]?\S*\d.*",  # detection 1.87 s
+    r"\w+ed (by you|by (?:the )?drill|as scheduled)",
+    r"(?:an?|the) (.+)",
 )
 """How results put a term into a longer phrase."""
 
 
 class Explanation(msgspec.Struct, frozen=True):
-    """A line of the glossary or a pointer for an alias, and the section of the manual that says more."""
+    """A term's line in the glossary or the aliases' file, or a mere pointer, and the section that says more."""
 
     terms: str
     text: str
@@ -47,43 +53,76 @@ class Explanation(msgspec.Struct, frozen=True):
 def explain(word: str) -> Explanation | None:
     """Return the explanation of a tile, column, warning or verdict. Case, hyphens, the plural, a leading count
     (``3 lost writes``) and a trailing unit (``p99 ms``) don't matter, nor do the nodes or runs that it names."""
-    if line := _glossary(FOLDER).get(_glossary_key(word)):
-        return line
-    for pattern in _TERM_IN_PHRASE:
-        if phrase := re.fullmatch(pattern, word.lower().strip()):
-            return explain(phrase[1])
+    glossary = _glossary(FOLDER)
+    for phrase in _phrases_within(word.lower().strip()):
+        spelling = _spelling(phrase)
+        if line := glossary.get(spelling) or glossary.get(_singular(spelling)):
+            return line
     return None
 
 
-def _glossary_key(term: str) -> str:
-    words = re.split(r"[-_,\s]+", _COUNT_OR_UNIT.sub("", term.lower().strip()))
-    return " ".join(word.removesuffix("s") for word in words)
+def _phrases_within(text: str) -> Iterator[str]:
+    """Yield the text and what may be its term. All that is within the match of one pattern precedes the next match."""
+    seen = set()
+    stack = [text]
+    while stack:
+        phrase = stack.pop()
+        if phrase in seen:
+            continue
+        seen.add(phrase)
+        yield phrase
+        for pattern in reversed(_TERM_IN_PHRASE):
+            if inner := re.fullmatch(pattern, phrase):
+                stack.append(inner[1])
+
+
+def terms_containing(words: str) -> dict[str, Explanation]:
+    """Return the terms of which the words are a part, the shortest first: "reads unexplained" for "unexplained"."""
+    part = _singular(_spelling(words))
+    lines = _lines_by_term(FOLDER)
+    terms = [term for term in lines if f" {part} " in f" {_singular(_spelling(term))} "]
+    terms.sort(key=lambda term: len(term.split()))
+    return {term: lines[term] for term in terms}
+
+
+def _spelling(term: str) -> str:
+    """Return the term's words in lower case, without its count and unit."""
+    return re.sub(r"[-_,\s]+", " ", _COUNT_OR_UNIT.sub("", term.lower().strip()))
+
+
+def _singular(spelling: str) -> str:
+    return " ".join(word.removesuffix("s") for word in spelling.split(" "))
 
 
 @cache
 def _glossary(folder: Path) -> dict[str, Explanation]:
-    page = read_page(GLOSSARY) if (folder / f"{GLOSSARY}.md").exists() else ""
-    found: dict[str, Explanation] = {}
-    for terms, meaning in re.findall(r"^\| (.+?) \| (.+) \|$", page, flags=re.MULTILINE):
+    """Return the explanations by the terms' spellings and singulars. A spelling wins over another term's singular, so
+    that the check "leaders" and the role "leader" can differ."""
+    by_spelling = {_spelling(term): line for term, line in _lines_by_term(folder).items()}
+    by_singular = {_singular(spelling): line for spelling, line in by_spelling.items()}
+    return by_singular | by_spelling
+
+
+@cache
+def _lines_by_term(folder: Path) -> dict[str, Explanation]:
+    """Return the explanation of each term of the glossary and of the aliases' file, as the term is written there."""
+    if not (folder / ALIASES_FILE).exists():
+        return {}
+    aliases = tomllib.loads((folder / ALIASES_FILE).read_text(encoding="utf-8"))
+    rows = re.findall(r"^\| (.+?) \| (.+) \|$", read_page(GLOSSARY), flags=re.MULTILINE)
+
+    lines: dict[str, Explanation] = {}
+    for terms, meaning in (*rows, *aliases["meanings"].items()):
         if link := _LINK.search(meaning):
             line = Explanation(terms, without_links(meaning).replace("`", ""), link[2], link[3] or "")
-            found |= dict.fromkeys(map(_glossary_key, terms.split(", ")), line)
-    return _aliases(folder / ALIASES_FILE, found) | found
-
-
-def _aliases(path: Path, glossary: dict[str, Explanation]) -> dict[str, Explanation]:
-    """Return the explanation of each alias: the line of its term, or a pointer to its section."""
-    if not path.exists():
-        return {}
-    aliases = tomllib.loads(path.read_text(encoding="utf-8"))
-    found: dict[str, Explanation] = {}
+            lines |= dict.fromkeys(terms.split(", "), line)
     for term, words in aliases["terms"].items():
-        found |= dict.fromkeys(map(_glossary_key, words), glossary[_glossary_key(term)])
+        lines |= dict.fromkeys(words, lines[term])
     for section, words in aliases["sections"].items():
         topic, _, anchor = section.partition("#")
         for word in words:
-            found[_glossary_key(word)] = Explanation(word, f"See docs {topic}.", topic, anchor, is_pointer=True)
-    return found
+            lines[word] = Explanation(word, f"See docs {topic}.", topic, anchor, is_pointer=True)
+    return lines
 
 
 def read_page(topic: str) -> str:

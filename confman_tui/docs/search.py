@@ -2,7 +2,8 @@
 
 The manual has one Markdown page for each topic. A page is split at its headings into `ManualSection`s; section 0 is
 the top of the page. `search` ranks first the sections that are *about* the words, such as one with that heading, and
-then those that only *mention* them. If the glossary explains the words, its line goes with the best section.
+then those that only *mention* them. If the glossary explains the words, its line goes with the best section. People
+often ask for one word of a longer term, so the sections of such terms come before the mentions.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from functools import cache
-from itertools import pairwise, takewhile
+from itertools import islice, pairwise, takewhile
 from operator import itemgetter
 
 from confman_tui import docs
@@ -23,11 +24,13 @@ _FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
 _SHORTENED_FIELD = re.compile(r"`(\w[^` ]*)\.\w+`, `(?=\.)")
 _EMPHASIS = re.compile(r"(?<!\.)\*|\*(?!\.)")
 """Any asterisk but that of a field such as ``operations.*.rps``."""
+_ITALICS = re.compile(r"(?<![*\w.])\*(\w[^*]*)\*(?!\*)")
 _COMMANDS_PAGE = "commands"
 _FLAGS_PAGE = "settings"
 _REFERENCE_PAGES = frozenset({"formats", _FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})
 """Pages of lists, which mention most words without explaining them."""
 _MAX_OTHER_SECTIONS = 5
+_MAX_LONGER_TERMS = 4
 _FILLER_WORDS = frozenset({"a", "an", "the", "how", "what", "why", "do", "does", "i", "is", "to", "my", "of", "mean"})
 
 
@@ -98,7 +101,8 @@ def _all_sections() -> list[ManualSection]:
 
 def search(query: str) -> list[ManualSection]:
     """Return the sections for ``query``, best first: a page of that name, the section of a command, a heading, the
-    glossary's link, the row of a flag, a part of a heading, and then mentions. Lists come after explanations."""
+    glossary's link, the row of a flag, a definition, a part of a heading, a part of a term, and then mentions. Lists
+    come after explanations."""
     words = " ".join(query.lower().split())
     if not words.strip("-"):
         return []
@@ -106,10 +110,14 @@ def search(query: str) -> list[ManualSection]:
     glossary_line = None if words.startswith("-") else docs.explain(words)
     pages_and_commands = _pages_named(words, sections)
     pages_and_commands += _command_sections(words, sections)
+    about = pages_and_commands + _sections_about(words, sections, glossary_line)
+    longer_terms = {} if about or words.startswith("-") else docs.terms_containing(words)
+    for line in longer_terms.values():
+        about += _linked_sections(line.topic, line.anchor, sections)
 
     # Each section is listed once, at its best rank.
     results: dict[ManualSection, ManualSection] = {}
-    for section in pages_and_commands + _sections_about(words, sections, glossary_line):
+    for section in about:
         mentions = _mentions(section, words)
         results[section] = replace(section, matching_line=mentions[0] if mentions else "")
     for section, terms in _mentioning_sections(words, sections):
@@ -119,12 +127,23 @@ def search(query: str) -> list[ManualSection]:
     ranked = list(results.values())
 
     if glossary_line and ranked and not pages_and_commands:
-        if glossary_line.is_pointer:
-            explanation = f'{glossary_line.terms}: see "{ranked[0].heading}".'
-        else:
-            explanation = str(glossary_line)
-        ranked[0] = replace(ranked[0], explanation=explanation)
+        ranked[0] = replace(ranked[0], explanation=_explanation_text(glossary_line, ranked[0]))
+    elif longer_terms and about:
+        ranked[0] = replace(ranked[0], explanation=_longer_terms_text(words, longer_terms, ranked[0]))
     return ranked
+
+
+def _explanation_text(line: docs.Explanation, section: ManualSection) -> str:
+    return f'{line.terms}: see "{section.heading}".' if line.is_pointer else str(line)
+
+
+def _longer_terms_text(words: str, terms: dict[str, docs.Explanation], section: ManualSection) -> str:
+    """Name the terms that contain the words, and explain the first one."""
+    named = ", ".join(f'"{term}"' for term in islice(terms, _MAX_LONGER_TERMS))
+    if len(terms) > _MAX_LONGER_TERMS:
+        named += " and others"
+    first_line = next(iter(terms.values()))
+    return f'"{words}" is part of {named}. {_explanation_text(first_line, section)}'
 
 
 def _pages_named(words: str, sections: Sequence[ManualSection]) -> list[ManualSection]:
@@ -135,14 +154,15 @@ def _pages_named(words: str, sections: Sequence[ManualSection]) -> list[ManualSe
 def _sections_about(
     words: str, sections: Sequence[ManualSection], glossary_line: docs.Explanation | None
 ) -> list[ManualSection]:
-    """Return the sections that a heading, the glossary or the table of flags has for the words, best first. A section
-    may be listed more than once."""
+    """Return the sections that a heading, the glossary or a definition has for the words, best first. A section may be
+    listed more than once."""
     with_heading, with_part_of_heading = _sections_by_heading(words, sections)
     about = [section for section in with_heading if _outranks_glossary(section, words, glossary_line)]
     if glossary_line:
         about += _linked_sections(glossary_line.topic, glossary_line.anchor, sections)
     about += [section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)]
     about += with_heading
+    about += [section for section in sections if not _is_reference(section) and _defines_term(section, words)]
     about += sorted(with_part_of_heading, key=_is_reference)
     return about
 
@@ -260,6 +280,25 @@ def _defines_flag(section: ManualSection, words: str) -> bool:
     return any(re.search(rf"(?<![\w-]){re.escape(flag)}(?![\w-])", first) for first, _ in _rows(section))
 
 
+def _defines_term(section: ManualSection, words: str) -> bool:
+    """Return whether the words are the name of a table's row, or are in italics, as a term is where it is defined."""
+    return not words.startswith("-") and _plain(words).replace("_", " ") in _defined_terms(section)
+
+
+@cache
+def _defined_terms(section: ManualSection) -> frozenset[str]:
+    terms = _ITALICS.findall(" ".join(section.lines))
+    for line, following in pairwise((*section.lines, "")):
+        if _is_body_row(line, following):
+            first_cell = line[2:].partition(" | ")[0]
+            terms += docs.without_links(first_cell).split(", ")
+    return frozenset(_plain(term).replace("_", " ") for term in terms) - {""}
+
+
+def _is_body_row(line: str, following: str) -> bool:
+    return line.startswith("| ") and not following.startswith("|-")
+
+
 def _command_sections(command: str, sections: Sequence[ManualSection]) -> Iterator[ManualSection]:
     """Yield the section that the command's row in the table of commands links to first, or else that table."""
     for table in _pages_named(_COMMANDS_PAGE, sections):
@@ -321,6 +360,6 @@ def _without_other_rows(section: ManualSection) -> Iterator[str]:
     """Yield the section's lines. Of a list that only mentions the words, leave out the rows without them."""
     words = section.excerpt_of if _is_reference(section) else ()
     for line, following in pairwise((*section.lines, "")):
-        is_row = line.startswith("| ") and not following.startswith("|-")  # a table's header stays
+        is_row = _is_body_row(line, following)  # a table's header stays
         if not (words and is_row) or any(word in _with_full_paths(line).lower() for word in words):
             yield line

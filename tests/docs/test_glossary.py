@@ -11,19 +11,42 @@ from confman_tui.docs.search import plain_result, search, sections_of
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.verdict import State, label_of
 
-ROWS = [
-    terms.split(", ")
-    for terms in re.findall(r"^\| (.+?) \| .+ \|$", docs.read_page(docs.GLOSSARY), flags=re.MULTILINE)
-    if terms != "term"
-]
 ALIASES = tomllib.loads((docs.FOLDER / docs.ALIASES_FILE).read_text(encoding="utf-8"))
+LISTED = re.findall(r"^\| (.+?) \| (?!meaning \|)(.+) \|$", docs.read_page(docs.GLOSSARY), flags=re.MULTILINE)
+MEANINGS = [*LISTED, *ALIASES["meanings"].items()]
+ROWS = [terms.split(", ") for terms, _ in MEANINGS]
+SMALL_WORDS = {"a", "an", "the", "of", "in", "is", "with"}
+
+
+def anchors_of(topic):
+    return {section.anchor if section.number else "" for section in sections_of(topic)}
+
+
+def stems(text):
+    """Return the first four letters of each word, so that "crashed" counts for "crashes"."""
+    return {word.removesuffix("s")[:4] for word in re.findall(r"[a-z0-9]+", text.lower()) if word not in SMALL_WORDS}
+
+
+def passages_of(topic, anchor):
+    """Return a section's paragraphs, bullets and rows, each with the heading. Examples explain nothing."""
+    (section,) = (one for one in sections_of(topic) if anchor == (one.anchor if one.number else ""))
+    text = re.sub(r"```.*?```", "", "\n".join(section.lines), flags=re.DOTALL)
+    passages = re.split(r"\n\n|\n(?=[-|] )", docs.without_links(text))
+    return [f"{section.heading} {passage}" for passage in passages]
 
 
 def test_each_term_resolves_to_its_own_line():
     """This fails for a term in two lines, and for a line without a link."""
-    assert len(ROWS) + len(ALIASES["sections"]) > 100
+    assert len(ROWS) > 100
     wrong = [term for row in ROWS for term in row if getattr(docs.explain(term), "terms", "") != ", ".join(row)]
     assert wrong == []
+
+
+def test_each_line_is_in_sentences_and_links_to_a_section():
+    for terms, meaning in MEANINGS:
+        line = docs.explain(terms.split(", ")[0])
+        assert line.anchor in anchors_of(line.topic), terms
+        assert meaning.endswith("."), terms
 
 
 def test_each_alias_of_a_term_resolves_to_the_line_of_that_term():
@@ -36,10 +59,22 @@ def test_each_alias_of_a_section_resolves_to_that_section():
     """This fails for a heading that is gone, and for a word that is also listed elsewhere."""
     for section, words in ALIASES["sections"].items():
         topic, _, anchor = section.partition("#")
-        assert anchor in {one.anchor if one.number else "" for one in sections_of(topic)}, section
+        assert anchor in anchors_of(topic), section
         for word in words:
             found = docs.explain(word)
             assert (found.topic, found.anchor, found.is_pointer) == (topic, anchor, True), word
+
+
+def test_a_section_speaks_of_each_of_its_aliases():
+    """One passage must have all words of the alias. If none does any more, give the alias a line under [meanings]."""
+    unmentioned = []
+    for section, words in ALIASES["sections"].items():
+        topic, _, anchor = section.partition("#")
+        passages = [stems(passage) for passage in passages_of(topic, anchor)]
+        for word in words:
+            if not any(stems(word) <= passage for passage in passages):
+                unmentioned.append((section, word))
+    assert unmentioned == []
 
 
 def test_an_alias_of_a_section_prints_that_section():

@@ -1,16 +1,20 @@
 """`docs WORD` explains every word that a result shows. The words come from the code, so a new one needs an alias."""
 
+import re
+
 import pytest
 
 from confman_tui import docs
 from confman_tui.ab.answer import AnswerKind
 from confman_tui.ab.words import _SHORT_ANSWERS
+from confman_tui.clients.metrics.node_metrics import NODE_METRICS
 from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.cluster.health.model import Health, Problem, Role, Severity
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.core.errors import Reason
-from confman_tui.docs.search import search
+from confman_tui.core.errors import Bottleneck, Reason
+from confman_tui.docs.search import plain_result, search
+from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import ElectionCause
 from confman_tui.elections.record.phases import ElectionPhaseKind
 from confman_tui.history.example import ExampleKind
@@ -19,11 +23,14 @@ from confman_tui.history.write_verdict import Breach
 from confman_tui.hunt.model import ViolationKind
 from confman_tui.hunt.words import kind_label
 from confman_tui.measurement.failure_causes import CAUSE_TEXT, SAVED_CAUSE_TEXT, Cause
-from confman_tui.presentation.graphs.election_lanes import LaneState
+from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
+from confman_tui.presentation.tables.election_text import _LEADER_STATES
 from confman_tui.presentation.tables.health_tables import _FAILED_SIGNALS
 from confman_tui.results.capacity import TrialOutcome
-from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.comparison.conditions import Flaw
+from confman_tui.results.comparison.disturbances import ClusterIncident
+from confman_tui.results.comparison.model import ComparisonVerdict, SidesFlaw
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.pauses import Disturbance
@@ -40,14 +47,28 @@ WORDS = {
     "outages": [*DowntimeKind, *ElectionCause, *ElectionPhaseKind, *GapReason, *FaultKind],
     "violations": [*ViolationKind, *map(kind_label, ViolationKind), *ExampleKind, *Breach],
     "comparisons": [*ComparisonVerdict, *AnswerKind, *_SHORT_ANSWERS.values(), *Disturbance],
+    "why a comparison leaves a row out": [*Flaw, *SidesFlaw, *ClusterIncident],
+    "limits of this machine": [bottleneck.label for bottleneck in Bottleneck],
+    "diagnoses": [*(cause.label for cause in DiagnosedCause), *_LEADER_STATES.values()],
+    "the election view's legend": [symbol.label for symbol in MARK_SYMBOLS.values()],
+    "a node's metrics": [metric.label for metric in NODE_METRICS],
     "load": [*OperationKind, *(metric.label for metric in METRICS)],
 }
+COLLECTORS = (
+    shown_words.headings,
+    shown_words.dashboard_columns,
+    shown_words.reasons,
+    shown_words.node_view_labels,
+    shown_words.header_badges,
+    shown_words.check_names,
+)
 NOT_TERMS = {
     "",
     "#",
     "−",
     "all",
     "at",
+    "for",
     "in",
     "note",
     "nothing is removed",
@@ -62,11 +83,15 @@ NOT_TERMS = {
 
 
 def is_explained(word):
-    """Return whether the word has a glossary line, a heading or a flag of its own, rather than only mentions."""
+    """Return whether the word has a line, an alias, a heading or a flag of its own. A mention is not enough."""
     if docs.explain(word):
         return True
     found = search(word)
-    return bool(found) and not found[0].excerpt_of
+    if not found:
+        return False
+    is_heading = found[0].heading.lower().removesuffix("s") == word.lower().removesuffix("s")
+    is_flag = f"`--{word.lower().replace(' ', '-')}" in "".join(found[0].lines)
+    return is_heading or is_flag or found[0].title == word.lower()
 
 
 @pytest.mark.parametrize("group", WORDS)
@@ -75,16 +100,40 @@ def test_the_glossary_has_each_word(group):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("collect", [shown_words.headings, shown_words.dashboard_columns, shown_words.reasons])
+@pytest.mark.usefixtures("pages_read_once")
+@pytest.mark.parametrize("collect", COLLECTORS)
 def test_each_heading_and_reason_in_the_source_is_explained(collect):
     words = {word for word in collect() if "_" not in word} - NOT_TERMS
-    assert len(words) > 15
+    assert len(words) > 10
     assert sorted(word for word in words if not is_explained(word)) == []
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("pages_read_once")
+def test_a_single_word_of_a_reason_opens_more_than_a_mention():
+    as_saved_and_shown = " ".join([*Reason, *map(label_of, Reason)])
+    words = set(re.findall(r"[a-z]{5,}", as_saved_and_shown))
+    assert "unexplained" in words
+    assert sorted(word for word in words if search(word)[0].excerpt_of) == []
+
+
+def test_a_part_of_a_term_names_that_term_and_explains_it():
+    assert plain_result(search("omits")).startswith(
+        '"omits" is part of "threshold omits timeouts". threshold omits timeouts: A latency threshold passed'
+    )
 
 
 @pytest.mark.parametrize(
     ("shown", "section"),
     [
+        ("unexplained", "checks: Stale reads"),
+        ("isolated-leader", "hunt: Patterns"),
+        ("coordinated omission", "metrics: Throughput and latency"),
+        ("leader", "health: Status"),
+        ("leaders passed", "checks: One leader for each term"),
+        ("node-1 gone", "elections: The diagnosis"),
+        ("▲ slow fsync", "health: Findings"),
+        ("takeover 0.06 s", "elections: Its times"),
         ("not replicated", "metrics: Failed requests"),
         ("503 outcome unknown", "metrics: Failed requests"),
         ("4 keys differ on node-1", "checks: Durability"),

@@ -1,4 +1,4 @@
-"""Collects the titles, column headings and row headings of results from the source of the code that builds them."""
+"""Collects the titles, headings and labels of results and views from the source of the code that builds them."""
 
 import ast
 from pathlib import Path
@@ -68,3 +68,28 @@ def reasons():
             match node:
                 case ast.Call(ast.Name("Reason"), [word]):
                     yield from _texts(word, module)
+
+
+def _first_arguments(folder, *functions):
+    """Yield the literal first arguments of all calls of these functions, methods or classes."""
+    for module in _modules(folder):
+        for node in ast.walk(module):
+            match node:
+                case ast.Call(ast.Name(name) | ast.Attribute(_, name), [first, *_]) if name in functions:
+                    yield from _texts(first, None)
+
+
+def node_view_labels():
+    return _first_arguments(PACKAGE / "tui" / "nodes", "_cell", "NamedValue")
+
+
+def header_badges():
+    return _first_arguments(PACKAGE / "tui" / "widgets", "_badge", "_leader_part")
+
+
+def check_names():
+    for module in _modules(PACKAGE, containing="check"):
+        for node in module.body:
+            match node:
+                case ast.Assign([ast.Name(name)], ast.Constant(str(text))) if name.endswith(("CHECK", "CHECK_NAME")):
+                    yield text
