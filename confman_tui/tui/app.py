@@ -224,6 +224,7 @@ class ConfmanApp(
         if self.session_ended:
             self.exit()
         elif is_urgent:
+            self.update_quit_dialog()
             self.draw_soon()
         elif has_sample:
             # All at once: with text and graphs apart, Textual would compose and write the screen three times, and

@@ -58,6 +58,21 @@ BUSY = [Phase.SEEDING, Phase.WAITING, Phase.RUNNING, Phase.DRILL, Phase.VERIFYIN
 
 
 @pytest.mark.heavy
+async def test_the_question_says_what_is_running_now(tmp_path):
+    async with open_screen(tmp_path) as board:
+        run_something(board, Phase.RUNNING)
+        await board.press("q")
+        assert "write-10u is running" in board.text()
+        await board.emit(ScenarioStarted("read-1u", board.clock.now, 1, 15.0, 100, 1024))
+        assert "read-1u is running" in board.text()
+        await board.after_a_run()
+        assert "Nothing is running any more" in board.text()
+        assert "Quitting stops it" not in board.text()
+        await board.pilot.press("y")
+        assert await left(board) == EXIT_OK
+
+
+@pytest.mark.heavy
 async def test_q_asks_when_something_runs_and_a_second_q_is_a_yes(tmp_path):
     async with open_screen(tmp_path) as board:
         for phase in BUSY:

@@ -28,10 +28,10 @@ from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.actions.shutdown_notices import is_in_summary
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
-from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
 from confman_tui.tui.screens.endpoints import EndpointsForm
 from confman_tui.tui.screens.forms import ExperimentForm, HuntForm
+from confman_tui.tui.screens.quit import QuitDialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 
@@ -103,16 +103,14 @@ class QuitActions(BaseApp):
         if self.quit_started_at is not None:
             self.quit_now()
         elif self.state.busy:
-            what = (
-                f"{self.state.running_name} is running"
-                if self.state.running_scenario
-                else f"{self.state.phase.value} goes on"
-            )
-            facts = (f"{what}. Quitting stops it, checks and saves its results so far, and cleans up the data.",)
-            dialog = ConfirmDialog("Quit?", facts, "", "quit", q_is_yes=True)
-            self.push_screen(dialog, lambda sure: self.begin_quit() if sure else None)
+            self.push_screen(QuitDialog(self.state), lambda sure: self.begin_quit() if sure else None)
         else:
             self.begin_quit()
+
+    def update_quit_dialog(self) -> None:
+        for screen in self.screen_stack:
+            if isinstance(screen, QuitDialog):
+                screen.show(self.state)
 
     async def action_interrupt(self) -> None:
         """Handle ^C: close the open dialog, confirm the quit dialog, or quit as ``q`` does."""
