@@ -112,6 +112,12 @@ class Row:
         self.thresholds = result.thresholds
         self.verdict = verdict_of(result)
 
+    def elapsed_s(self, now: float) -> float:
+        """Return the time on the running load's clock. Only the first sample tells when the load began."""
+        if self.started_at is None or self.last_sample is None:
+            return 0.0
+        return max(now - self.started_at, 0.0)
+
     def copy(self) -> Row:
         return replace(
             self,

@@ -303,7 +303,7 @@ def _next_scenario_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
 def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     assert row.start_event is not None
-    elapsed = max(0.0, frame.now - (row.started_at or row.start_event.at))
+    elapsed = row.elapsed_s(frame.now)
     planned = row.start_event.duration_s
     parts = [Part(f"▸ {row.name}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
     if position := state.batch.position(row.scenario.name):

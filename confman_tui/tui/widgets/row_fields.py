@@ -82,7 +82,7 @@ def _elapsed_text(started: ScenarioStarted, since_start_s: float, counted: int) 
 
 def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[str, str]:
     fields = {
-        "time": _elapsed_text(started, max(frame.now - (row.started_at or started.at), 0.0), row.counted),
+        "time": _elapsed_text(started, row.elapsed_s(frame.now), row.counted),
         "keys": numbers.count(started.entries_before),
         "failed": numbers.count(row.failures),
         "requests": numbers.count(row.requests),
