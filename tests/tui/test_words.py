@@ -154,7 +154,9 @@ async def test_writes_are_checked_by_acknowledgements_not_by_readiness(tmp_path)
         window = WriteWindow(now, None, 0.05)
         await board.emit(WritesAcknowledged((), now + 1.62, window))
         assert "✕ WRITE DOWNTIME" in board.lines()[1]
-        assert "write downtime ≥ 1.62 s" in board.lines()[board.app.dashboard.verdict.region.y]
+        board.clock.now += 0.2  # it may have ended meanwhile
+        await board.drawn()
+        assert "write downtime ≥ 1.42 s" in board.lines()[board.app.dashboard.verdict.region.y]
         assert "★ :6100 leads" in board.text(), "a leader stands there all the while"
 
 

@@ -53,6 +53,14 @@ class WriteActivity:
     """Periods that an earlier drain has returned, and that later reports show to be no downtime."""
 
 
+def least_duration_s(open_window: WriteWindow, drained_at: float) -> float:
+    """Return a lower bound of a downtime that the drain at this time found in progress. It counts from the latest time
+    at which writes may have stopped, until the time up to which every acknowledgement had been reported."""
+    latest_start = open_window.start + open_window.uncertainty_s
+    reported_until = drained_at - LATE_REPORT_WAIT_S
+    return max(0.0, reported_until - latest_start - open_window.unobserved_s)
+
+
 def take_all(queue: list[_T]) -> list[_T]:
     """Remove and return the items of a list, to which other threads may append meanwhile."""
     items = queue.copy()

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import msgspec
 
+from confman_tui.cluster.downtime.write_stream import least_duration_s
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.election import Election
 from confman_tui.measurement.sample import SecondSample
@@ -278,7 +279,7 @@ def downtime_durations(
     closed: Sequence[WriteWindow], open_window: WriteWindow | None, began: float, ended: float, now: float
 ) -> list[float]:
     """Return the length in seconds of each write downtime that overlaps the load, which lasts from ``began`` to
-    ``ended``. ``closed`` are the finished downtimes; ``open_window`` is an ongoing downtime, counted until ``now``."""
+    ``ended``. ``closed`` are the finished downtimes; ``open_window`` lasted until ``now`` or nearly so."""
     lengths = [
         downtime.seconds
         for downtime in closed
@@ -288,5 +289,5 @@ def downtime_durations(
         and downtime.seconds is not None
     ]
     if open_window is not None and open_window.began_under_load(ended):
-        lengths.append(max(0.0, now - open_window.start - open_window.uncertainty_s))
+        lengths.append(least_duration_s(open_window, now))
     return lengths

@@ -25,6 +25,8 @@ class DowntimeReporter:
 
     def __init__(self, recorder: HistoryRecorder, emit: Sink, clock: Clock) -> None:
         self.ongoing: WriteWindow | None = None
+        self.drained_at = -inf
+        """When `ongoing` was last updated."""
         self._load_ended_at = -inf
         self._recorder = recorder
         self._emit = emit
@@ -43,6 +45,7 @@ class DowntimeReporter:
     def report(self, drained: WriteActivity, acknowledging_nodes: tuple[str, ...]) -> None:
         was_open = self.ongoing is not None
         self.ongoing = drained.open_window
+        self.drained_at = drained.at
         if drained.counts or was_open or self.ongoing is not None:
             self._emit(
                 WritesAcknowledged(drained.counts, drained.at, self.ongoing, drained.retracted, acknowledging_nodes)

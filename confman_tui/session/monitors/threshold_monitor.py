@@ -64,7 +64,8 @@ class ThresholdMonitor:
         downtime = self._monitor.downtime
         ended = downtime.ended_since(self._warmup_ended_at)
         load_until = sample.stopped_at or sample.end
-        downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, load_until, sample.end)
+        known_until = min(sample.end, downtime.drained_at)
+        downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, load_until, known_until)
         lacks_writes = self._lacks_writes(self._warmup_ended_at, load_until)
         broken = live.add_sample(sample, downtimes_s, elections, lacks_writes, disturbance)
         if broken or live.current_results != self._last_reported_results:

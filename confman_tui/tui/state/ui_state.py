@@ -128,6 +128,7 @@ class UiState:
     """The labels of this machine's limits in the runs that have ended since the session was last idle."""
     open_downtime: WriteWindow | None = None
     """The write downtime that is still going on, or None."""
+    open_downtime_least_s: float = 0.0
     last_ack: float | None = None
     """The start time of the latest 50 ms interval in which a write was acknowledged."""
     last_fault_by_node: dict[str, Fault] = field(default_factory=dict)

@@ -16,6 +16,7 @@ from dataclasses import replace
 
 from confman_tui.checks.restarts import KeysLostInRestart
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.downtime.write_stream import least_duration_s
 from confman_tui.cluster.health.member_names import display_names, names_in
 from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.elections.election import Election
@@ -422,6 +423,8 @@ def _finish_batch(state: UiState) -> None:
 
 def _record_acknowledged_writes(state: UiState, event: WritesAcknowledged) -> None:
     state.open_downtime = event.open_window
+    if event.open_window is not None:
+        state.open_downtime_least_s = least_duration_s(event.open_window, event.at)
     if event.counts:
         latest_start, _count = event.counts[-1]
         state.last_ack = latest_start

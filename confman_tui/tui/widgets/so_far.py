@@ -170,8 +170,8 @@ def _downtime_parts(frame: Frame, incidents: Incidents, theme: ThemeStyles) -> l
         length = seconds(election.without_writes_s)
     elif election is not None and election.first_write_s is not None:
         return [Part(cost_text(election), theme.text, rank=PartRank.PRIMARY)]
-    elif (ongoing := frame.state.open_downtime) is not None:
-        length = f"≥ {numbers.short_seconds(frame.now - ongoing.start)}"
+    elif frame.state.open_downtime is not None:
+        length = f"≥ {numbers.short_seconds(frame.state.open_downtime_least_s)}"
     elif lengths:
         length = f"{'max ' if len(lengths) > 1 else ''}{seconds(max(lengths))}"
     else:

@@ -228,5 +228,5 @@ def test_downtime_durations_of_a_run():
     ]
     assert downtime_durations(windows, None, began, ended, 120.0) == [1.8, 1.5]
     lasts = WriteWindow(114.0, None, 0.25)
-    assert downtime_durations(windows[:1], lasts, began, ended, 116.0) == [1.75]
+    assert downtime_durations(windows[:1], lasts, began, ended, 116.0) == [pytest.approx(1.6)]
     assert downtime_durations([], replace(lasts, start=116.0), began, ended, 120.0) == []
