@@ -28,7 +28,8 @@ _TERM_IN_PHRASE = (
     r"(.+ exit code) \d+",
     r"[^\w\s] (.+)",  # ▲ slow fsync
     r"\S*\d\S* (?:is |was )?(.+)",  # node-1 is no longer the leader
-    r"(.+?):? [≥≤]?\S*\d.*",  # detection 1.87 s
+    r"(.+?):? (?:[≥≤] )?\S*\d.*",  # detection 1.87 s
+    r"(.+?) · .+",  # memory · MB
     r"\w+ed (by you|by (?:the )?drill|as scheduled)",
     r"(?:an?|the) (.+)",
 )

@@ -58,7 +58,7 @@ COLLECTORS = (
     shown_words.headings,
     shown_words.dashboard_columns,
     shown_words.reasons,
-    shown_words.node_view_labels,
+    shown_words.node_view_labels_and_graph_titles,
     shown_words.header_badges,
     shown_words.check_names,
 )
@@ -133,6 +133,7 @@ def test_a_part_of_a_term_names_that_term_and_explains_it():
         ("leaders passed", "checks: One leader for each term"),
         ("node-1 gone", "elections: The diagnosis"),
         ("▲ slow fsync", "health: Findings"),
+        ("sustains ≥ 40 writes/s", "load: Capacity"),
         ("takeover 0.06 s", "elections: Its times"),
         ("not replicated", "metrics: Failed requests"),
         ("503 outcome unknown", "metrics: Failed requests"),

@@ -79,8 +79,9 @@ def _first_arguments(folder, *functions):
                     yield from _texts(first, None)
 
 
-def node_view_labels():
-    return _first_arguments(PACKAGE / "tui" / "nodes", "_cell", "NamedValue")
+def node_view_labels_and_graph_titles():
+    yield from _first_arguments(PACKAGE / "tui" / "nodes", "_cell", "NamedValue")
+    yield from _first_arguments(PACKAGE / "tui", "Plot")
 
 
 def header_badges():
