@@ -41,7 +41,8 @@ from confman_tui.presentation.page import (
 )
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.comparison.metrics import OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES
+from confman_tui.results.comparison.model import MetricComparison, RunComparison
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import VerdictReason, verdict_from_reasons
@@ -59,7 +60,7 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
     reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
     warnings = list(_remarks_with_examples(reasons, experiment))
 
-    comparisons = with_histograms or result.comparisons
+    comparisons = [_without_stray_percentiles(comparison) for comparison in with_histograms or result.comparisons]
     sections = [metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
     if len(experiment.loads) == 1:  # the first line has this load's answer
         sections = [replace(section, lead=()) for section in sections]
@@ -83,6 +84,18 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
         test_cases=_experiment_cases(result),
         properties=(("answer", result.answer),),
     )
+
+
+def _without_stray_percentiles(comparison: RunComparison) -> RunComparison:
+    """Leave out a percentile that has no verdict because only the pairs with the most requests have it. Its mean is
+    over other pairs than the rows around it, and so can lie below p99 or above the maximum."""
+    latencies = {metric.name for metric in (*OVERALL_LATENCIES, *READ_LATENCIES, *WRITE_LATENCIES)}
+    pair_count = max((len(row.old_values) for row in comparison.metrics), default=0)
+
+    def is_stray(row: MetricComparison) -> bool:
+        return row.metric.name in latencies and row.p is None and len(row.old_values) < pair_count
+
+    return replace(comparison, metrics=tuple(row for row in comparison.metrics if not is_stray(row)))
 
 
 def _notes(result: ExperimentResult) -> Iterator[Remark]:

@@ -161,3 +161,14 @@ def test_a_stray_election_does_not_become_a_row():
         side["write-stress-10u"]["elect_s"] = 1.2
     result = ExperimentResult(experiment_of(pairs))
     assert (result.overall, result.comparisons[0].metric("elect_s")) == ("no difference shown", None)
+
+
+@pytest.mark.parametrize(("pairs_with_it", "is_shown"), [(3, False), (8, True)])
+def test_a_percentile_of_a_few_pairs_is_not_shown_among_those_of_all(pairs_with_it, is_shown):
+    def side(number):
+        tail = {"p999_us": 9_000.0} if number < pairs_with_it else {}
+        return {"w": {"rps": 100.0 + number, "p99_us": 5_000.0 * (number + 1), **tail}}
+
+    result = ExperimentResult(experiment_of([(side(number), side(number)) for number in range(8)]))
+    assert "p999_us" in [row.metric.name for row in result.comparisons[0].metrics]
+    assert ("p99.9 ms" in text_of(result)) == is_shown
