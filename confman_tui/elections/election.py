@@ -167,8 +167,10 @@ class Election:
 
     @property
     def leader_stayed(self) -> bool:
-        """Whether people can be told so. Where terms began anew, a `stalled` election has the same term by chance."""
-        return self.stalled and self.new_leader == self.old_leader and not self.is_restart
+        """Whether people can be told so. Terms may begin anew after a restart or a power cut, and a `stalled`
+        election then has the same term by chance."""
+        is_power_cut = self.fault is not None and self.fault.power_cut
+        return self.stalled and self.new_leader == self.old_leader and not (self.is_restart or is_power_cut)
 
 
 def as_shown_by_logs(election: Election) -> Election:
