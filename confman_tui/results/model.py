@@ -445,6 +445,11 @@ class DrillRound:
     """Whether ``client_stall_s`` is a lower bound, because the stall's end was not seen."""
 
     @property
+    def is_last(self) -> bool:
+        """Whether no round can follow. A drill touches no further node while one is missing."""
+        return self.number >= self.total or bool(self.no_return)
+
+    @property
     def stall(self) -> ClientStall | None:
         return worst_stall([self], is_lower_bound=self.stall_unfinished)
 

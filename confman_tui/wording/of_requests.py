@@ -66,7 +66,7 @@ class CountNotReachedWording(Wording[CountNotReached]):
 class NeverSentWording(Wording[NeverSent]):
     advice = Advice(Reason.NEVER_SENT, "lower --rate, or add --users")
     in_outage = advice.unless("after a fault or downtime", "run for longer, to catch up")
-    generator_bound = advice.unless("this machine was the limit", "remove that limit first")
+    generator_bound = advice.unless("this machine was the limit", "try a faster or idle machine")
 
     def short_sentence(self, found: NeverSent, names: NodeNames) -> str:
         return f"{found.count:,} of {found.due:,} requests were scheduled but never sent"

@@ -90,7 +90,7 @@ class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
 class NotSteadyWording(Wording[NotSteady]):
     advice = Advice(Reason.NOT_STEADY, "see the graphs")
     climbed = advice.unless("throughput climbed", "use --warmup")
-    generator_bound = advice.unless("it fell while this machine was the limit", "remove that limit first")
+    generator_bound = advice.unless("it fell while this machine was the limit", "try a faster or idle machine")
 
     def sentence(self, found: NotSteady, names: NodeNames) -> str:
         return not_steady_text(found.trend)

@@ -8,6 +8,7 @@ from itertools import chain
 from pathlib import Path
 from typing import Any, TypedDict
 
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INTERRUPTED, Bottleneck, Reason
 from confman_tui.core.text.numbers import name_list, plural_s
@@ -332,7 +333,9 @@ def _timed_incidents(result: ScenarioResult, names: NodeNames) -> list[tuple[str
     incidents = list(incidents_of(result, names))
     for finding in findings_of(result):
         if finding.status is FindingStatus.FAILED and (bar := finding.evidence.first_violation) is not None:
-            text = f"first violation ({finding.check}): {bar.label}"
+            # The read-back shows when a lost write was acknowledged, but not when it vanished.
+            when = ", at the earliest" if finding.check == DURABILITY else ""
+            text = f"first violation ({finding.check}){when}: {bar.label}"
             incidents.append(Incident(bar.start, IncidentKind.VIOLATION, text))
     # a violation that begins with a fault comes after it
     incidents.sort(key=lambda incident: (round(incident.at, 2), incident.kind is IncidentKind.VIOLATION))

@@ -62,7 +62,7 @@ def _with_round(state: UiState, steps: Steps, ended: DrillRound, now: float) -> 
     end = ended.ended or now
     step = ListedStep(f"{_ROUND} {ended.number}", {}, steps.entries[-1].start, end)
     steps = steps.with_step(step_cells.with_round(step, ended, state.names, state.downtime_limit_s))
-    if ended.number < ended.total:
+    if not ended.is_last:
         steps = steps.with_step(ListedStep(f"{_ROUND} {ended.number + 1}", {}, end))
     return replace(steps, planned=ended.total)
 

@@ -261,7 +261,8 @@ def activity_parts(frame: Frame, theme: ThemeStyles, width: int) -> list[Part]:
     word = _PHASE_LABELS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
         last = state.drill_rounds[-1]
-        word = f"{word}, round {min(last.number + 1, last.total)} of {last.total}"
+        current = last.number if last.is_last else last.number + 1
+        word = f"{word}, round {current} of {last.total}"
     if state.phase is Phase.DRILL and state.rate is not None:
         word += f" at {numbers.format_target_rate(state.rate)}"
     if state.phase in (Phase.IDLE, Phase.CLOSED):

@@ -111,7 +111,7 @@ async def test_a_summary_shows_the_time_around_a_late_violation():
     async with SimulatedCluster(rule=lose_a_late_write) as cluster:
         ended = await run_command(f"--scenario write-1u --duration 20 --wait 5 --faults '{schedule}'", cluster)
     happened = ended.stdout.partition("What happened")[2]
-    assert "first violation" in happened
+    assert "first violation (durability), at the earliest: 1 lost" in happened
     assert min(map(float, re.findall(r"(?m)^ *([\d.]+) s ", happened))) > 10
 
 

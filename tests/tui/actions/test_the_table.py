@@ -214,6 +214,15 @@ async def test_the_table_lists_the_trials_alone_and_the_scenarios_above_the_firs
         await shows(board, "↓ trials")
 
 
+async def test_no_further_round_is_announced_after_a_node_did_not_come_back(tmp_path, drill):
+    async with open_screen(tmp_path, found=False) as board:
+        *before, (at, ended) = split_after(drill, DrillRoundEnded, 1)[0]
+        missing = replace(ended.round, return_s=None, no_return="did not come back: still not ready")
+        await board.play([*before, (at, DrillRoundEnded(missing))])
+        await shows(board, "no recovery")
+        assert "round 2" not in board.text()
+
+
 async def test_the_rounds_stay_listed_after_the_drill(tmp_path, drill):
     async with open_screen(tmp_path, found=False) as board:
         await board.play(drill)
