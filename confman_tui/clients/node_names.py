@@ -31,7 +31,8 @@ class NodeAliases:
     """Maps the names that nodes use for each other (container names, tunnelled ports, IDs) to configured nodes. Polls
     fill the table, and redirects read it, so that no request or API key goes to an address that the user did not name.
     A name resolves to the node that reported it as its own, else to the node with that address, else (a guess) to the
-    only node with that port."""
+    only node with that port. Tunnels that swap ports make that guess wrong, which delays finding the first leader by
+    3 s, until `reject_guess` is called."""
 
     def __init__(self, nodes: Iterable[str]) -> None:
         self._nodes = frozenset(nodes)

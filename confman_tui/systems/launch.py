@@ -111,6 +111,7 @@ def confman_launch(build: Path) -> LaunchSpec:
             "TMPDIR": "{dir}",
         },
         # The first selects settings with fixed ports; the others would add members, and .NET ignores their case.
+        # CONFMAN_NODE_ID selects fixed ports too, but no child process inherits a CONFMAN… variable.
         not_inherited=rf"(?i)ASPNETCORE_ENVIRONMENT|members__\d+|publicEndPoint|BlobStore__ClusterToken|{_OF_OTHER_CLUSTERS}",
         marks=DEFAULT_MARKS["confman"],
         # .NET compiles for up to 50 s under load, gets eight times faster meanwhile, and has false plateaus.
