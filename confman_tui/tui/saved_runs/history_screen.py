@@ -215,6 +215,10 @@ class HistoryScreen(Dialog[None]):
     def action_compare(self) -> None:
         chosen = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.run_at_cursor
+        if not chosen and cursor is not None:
+            if runs := self._runs_of_row_or_warn(cursor):
+                self._tasks.compare_with_previous(runs[-1].id, with_its_suite=cursor.suite is not None)
+            return
         if len(chosen) == 1 and cursor is not None and cursor.id != chosen[0].id:
             chosen.append(cursor)
         if len(chosen) != 2:

@@ -236,21 +236,24 @@ MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
     # title, width, drop priority, and how to get a row's text and sort key
     RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left_aligned=True),
-    _text_column("label", 10, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
+    _text_column("label", 10, 4, _label_cell, lambda row: _label_cell(row, 200).casefold()),
     _text_column("scenario", 15, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
-    _text_column("cluster", 8, 2, _cluster_cell, lambda row: _cluster_cell(row, 200)),
+    _text_column("cluster", 8, 3, _cluster_cell, lambda row: _cluster_cell(row, 200)),
     _metric_column("req/s", 7, 1),
     replace(_metric_column(P50_COLUMN, 7, 1), cell_text=_p50_cell),
-    _metric_column("p99 ms", 7, 5),
+    _metric_column("p99 ms", 7, 6),
     _metric_column("failed", 7, 7),
     _metric_column("elections", 9, 10),
-    _metric_column("downtime", 9, 6),
-    _metric_column("lost", 5, 3),
-    _text_column("verdict", 22, 4, _verdict_cell, lambda row: row.verdict),
+    _metric_column("downtime", 9, 5),
+    _metric_column("lost", 5, 2),
+    _text_column("verdict", 22, 1, _verdict_cell, lambda row: row.verdict),
 )
 COLUMNS_BY_TITLE = {column.title: column for column in COLUMNS}
-_MIN_WIDTHS = {"when": 5, "verdict": 24, "cluster": 16, "label": 16}
+_MIN_WIDTHS = {"when": 5, "verdict": 14, "cluster": 10, "label": 10}
 """The columns that can be narrowed, and how far."""
+_READABLE_VERDICT_WIDTH = 24
+_MINOR_PRIORITY = 5
+"""From this drop priority on, a column gets only the room that a readable verdict leaves."""
 _MAX_TEXT_WIDTH = 80
 _EMPTY_CELLS = frozenset({"", numbers.UNKNOWN_TEXT})
 _UNREMARKABLE_PRIORITY = 9
@@ -269,6 +272,11 @@ def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn
     widths: dict[str, int] = {}
     spare = width - MARKER_COLUMN_WIDTH
     for column in sorted(candidates.values(), key=lambda column: column.drop_priority):
+        if column.drop_priority >= _MINOR_PRIORITY and "verdict" in widths:
+            readable_width = min(candidates["verdict"].width, _READABLE_VERDICT_WIDTH)
+            extra = max(min(readable_width - widths["verdict"], spare), 0)
+            widths["verdict"] += extra
+            spare -= extra
         needed = min_widths[column.title] + 1
         if needed <= spare or not widths:
             widths[column.title] = min_widths[column.title]

@@ -336,7 +336,7 @@ async def test_marks_are_seen_and_taken_away(tmp_path):
         await works(board, lambda: board.app.screen is not screen, "the marked one and the one under the cursor")
         await board.press("escape", "up", "space")
         assert "●" not in board.text()
-        await board.press("c")
+        await board.press("space", "up", "c")
         assert board.toasts()[-1] == "Two runs are compared: space marks a run."
 
 

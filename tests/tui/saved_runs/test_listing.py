@@ -124,6 +124,17 @@ def test_verdict_and_cluster_are_whole_and_an_empty_column_is_left_out(width):
     assert "this machine is busy" in details_line(rows[1])
 
 
+def test_the_verdict_stays_at_80_columns_beside_long_names():
+    address = ClusterInfo(nodes=("http://raft-1.example.org:2379",))
+    rows = [
+        row(metrics=replace(GOOD, verdict="ended with a node down", state="marked"), scenario="write-stress-10u"),
+        row(metrics=replace(GOOD, lost=12, verdict="writes wrong"), cluster=address, label="before the fix"),
+        suite_row("new", {"write-10u": 3_000, "read-10u": 1_000}),
+        suite_row("old", {"write-1u": 2_000, "read-1u": 900}),
+    ]
+    assert {"when", "scenario", "req/s", "p50 ms", "verdict"} <= cells_by_title(75, rows).keys()
+
+
 def test_the_time_has_no_seconds_while_a_column_is_missing():
     rows = [row(metrics=GOOD, label="before the fix")]
     all_titles = cells_by_title(200, rows).keys()
@@ -193,3 +204,13 @@ def test_a_step_is_listed_under_its_series():
     step: Manifest = manifest(kind=RunKind.STEP, parent="2025-11-24T16.00.00-read-10u_users-small")
     name = next(column for column in COLUMNS if column.title == "scenario")
     assert name.cell_text(RunRow(step.id, step), 20) == "· write-10u"
+
+
+def test_two_clusters_are_told_apart_at_80_columns_before_the_verdict_is_whole():
+    long_verdict = replace(GOOD, verdict="ended with a node down", state="marked")
+    rows = [
+        row(metrics=long_verdict, scenario="write-10u-capacity", cluster=ClusterInfo(demo=True)),
+        row(metrics=GOOD, cluster=ClusterInfo(nodes=("http://127.0.0.1:2379",))),
+        suite_row("old", {"write-1u": 2_000, "read-1u": 900}),
+    ]
+    assert {"cluster", "verdict"} <= cells_by_title(75, rows).keys()
