@@ -76,11 +76,11 @@ def _only_notes(notes: Sequence[str], title: str = "") -> Table:
 
 
 def details_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
-    """Build the `comparison_page` for a reader who comes from the bars: without them, and with the notes first."""
+    """Build the `comparison_page` for a reader who comes from the bars: without them, and with their notes first."""
     page = comparison_page(comparisons, problems, with_graphs=False)
     sections = [section for section in page.sections if section.bars is None]
-    sections.sort(key=lambda section: section.table.title != _NOTES_TITLE)
-    return replace(page, sections=tuple(sections))
+    notes = [f"· {text}" for text in comparison_notes.brief_notes(comparisons)]
+    return replace(page, sections=(Section(_only_notes(notes), place="wide"), *sections))
 
 
 def overview_page(

@@ -92,6 +92,7 @@ async def test_after_a_the_table_has_each_change_and_one_key_opens_the_compariso
         assert "&#" not in board.app.clipboard
         await board.press("enter")
         await shows(board, "old: 5 runs from")
+        assert "throughput" in board.text(), "the full notes come after the numbers"
         await board.press("o")
         await opened(board, ReportPathDialog)
         report = board.app.screen.path.read_text()
@@ -138,7 +139,10 @@ async def test_the_history_has_a_row_for_each_suite_and_acts_on_all_its_runs(tmp
 
         await until(lambda: listed() == ["new-suite", "old-suite"], listed)
         await shows(board, "▸ suite abc1234")
-        await board.press("right")
+        await board.press("c")  # without a mark, with the one before
+        await opened(board, ComparisonOverviewDialog)
+        await shows(board, "latency of write-1u by percentile")
+        await board.press("escape", "right")
         assert listed() == ["new-suite", *(result.run_id for result in new), "old-suite"]
         await board.press("left", "l", *"after", "enter")
         await until(lambda: history.table.listed_rows[0].manifest.label == "after", "the label")
