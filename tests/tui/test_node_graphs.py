@@ -72,6 +72,16 @@ async def test_two_keys_show_whether_memory_came_back_and_the_longest_snapshot(t
 
 
 @pytest.mark.heavy
+async def test_the_border_names_the_marks_over_the_graphs(tmp_path):
+    async with open_screen(tmp_path, found=False) as board:
+        await board.play(screen_story.election_run(screen_story.START))
+        await board.press("tab", "enter")
+        await board.drawn()
+        assert "░ write downtime" in board.lines()[1]
+        assert "│ new leader" in board.lines()[1]
+
+
+@pytest.mark.heavy
 async def test_what_a_node_has_not_reported_is_left_out(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.emit(replace(screen_story.configuration(demo=False), election_timeout_ms=None))

@@ -135,6 +135,8 @@ class TimeStack:
         node_lanes = marks.drawn_over_lanes(rows[:node_lane_count])
         stall_columns = [columns for _, columns in marks.stalls] if series_rows else []
         self.legend = legend_of_marks(view, node_lanes, stall_columns, gaps_by_row.values())
+        if self.lanes.only_node is not None:  # the other nodes' lanes would show what these lines mean
+            self.legend += marks.legend_of_lines()
 
         if rows_for_graphs >= 0:  # otherwise the lanes have taken the last row too
             rows.append(_time_axis_row(axis, grid, margin))
@@ -169,6 +171,9 @@ class TimeStack:
         rows = tick_rows(scale, margin, width)
         layers = list(layers_of(plot, scale, view.grid.cells))
         return _LaidOutGraph(title, rows, layers, gaps)
+
+
+_LINE_NAMES = {LEADER_LINE: "new leader", FAULT_LINE: "fault or undo"}
 
 
 class _Marks:
@@ -233,6 +238,10 @@ class _Marks:
         self._draw_lines(lane_rows + graph_rows)
         if graph_rows and self._load_changes:
             draw_load_changes(graph_rows, self._load_changes, self._margin)
+
+    def legend_of_lines(self) -> list[LegendEntry]:
+        glyphs = {glyph for _, glyph, _ in self._lines}
+        return [LegendEntry(f"{glyph} {name}") for glyph, name in _LINE_NAMES.items() if glyph in glyphs]
 
     def drawn_over_lanes(self, lanes: Sequence[Cells]) -> list[Cells]:
         """Return a copy of the lanes as they will look, without their labels."""

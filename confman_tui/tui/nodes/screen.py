@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar, Protocol, cast
 
+from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
@@ -33,6 +34,7 @@ _LANE_AND_AXIS_ROWS = 3
 _MIN_LOG_ROWS = 2
 _LOG_SHARE = 0.1
 _AXIS_GROWTH_FACTOR = 1.1
+_BORDER_COLUMNS = 6
 _MARGINS = (4, 3)
 """The columns and rows that the header and the box's border, padding and scrollbar take."""
 
@@ -149,7 +151,10 @@ class NodeScreen(Dialog[None]):
         name = frame.state.names(self.node)
         address = clean(node_display_name(self.node), 60)
         title = address if name in address else f"{name} · {address}"
-        title += f" · graphs: {self.window.title}"
+        title += f" · {self.window.title}"
+        for text in self.timeline.legend_texts:
+            if cell_len(f"{title}  {text}") <= self.app.size.width - _BORDER_COLUMNS:
+                title += f"  {text}"
         keys = (SCROLL, *self.border_keys) if self._scrolls else self.border_keys
         if (title, keys) != self._border_texts:
             self._border_texts = (title, keys)

@@ -208,6 +208,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         column = offset.x - self._label_width()
         return column if column >= 0 else None
 
+    @property
+    def legend_texts(self) -> list[str]:
+        return [entry.text for entry in self._stack.legend]
+
     def _cursor_column(self, grid: Grid) -> int | None:
         if self._hovered_column is not None:
             return self._hovered_column if self._hovered_column < grid.cells else None
