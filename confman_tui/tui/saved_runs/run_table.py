@@ -30,6 +30,7 @@ _PRELOAD_ROWS = 20
 """How many rows are added in advance below the cursor or the visible area."""
 _CHUNK_PAUSE_S = 0.002
 """The pause between two chunks, so that Textual can measure one before the next."""
+_MAX_GAP = 3
 MARKED_GLYPH = "●"
 _SORT_ARROW_BY_REVERSE = {True: "▼", False: "▲"}
 
@@ -56,6 +57,7 @@ class RunTable(DataTable[Text]):
         self._marked: Sequence[str] = ()
         self._order = SortOrder()
         self._columns: list[tuple[RunColumn, int]] = []
+        self._gap = 1
         self._clearing = False
         """Set while the table is rebuilt: Textual scrolls and moves the cursor then."""
 
@@ -94,7 +96,8 @@ class RunTable(DataTable[Text]):
         self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self.cursor_run_id()))
 
     def on_resize(self, event: Resize) -> None:
-        if columns_for(self._row_width, self.listed_rows) != self._columns:
+        columns = columns_for(self._row_width, self.listed_rows)
+        if columns != self._columns or self._gap_between(columns) != self._gap:
             self._rebuild(self.cursor_run_id())
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
@@ -125,6 +128,10 @@ class RunTable(DataTable[Text]):
     def _row_width(self) -> int:
         return max(self.size.width - self.styles.scrollbar_size_vertical, 1)
 
+    def _gap_between(self, columns: Sequence[tuple[RunColumn, int]]) -> int:
+        spare = self._row_width - MARKER_COLUMN_WIDTH - sum(width for _, width in columns)
+        return min(max(spare // len(columns), 1), _MAX_GAP)
+
     @property
     def _theme_styles(self) -> ThemeStyles:
         return ThemeStyles(self.app.current_theme.dark)
@@ -137,12 +144,13 @@ class RunTable(DataTable[Text]):
         if not self.is_attached or not self.size.width:
             return
         self._columns = columns_for(self._row_width, self.listed_rows)
+        self._gap = self._gap_between(self._columns)
         self._clearing = True
         self.clear(columns=True)
         self._clearing = False
         self.add_column(Text(""), width=MARKER_COLUMN_WIDTH, key="mark")
         for column, width in self._columns:
-            self.add_column(self._header_text(column, width), width=width + 1, key=column.title)
+            self.add_column(self._header_text(column, width), width=width + self._gap, key=column.title)
         self._add_chunk()
         place = next((at for at, row in enumerate(self.listed_rows) if row.id == cursor_id), 0)
         if place < self.row_count:
