@@ -35,6 +35,12 @@ class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
         "only a plug-in knows the promise", f"if the store promises linearizable reads, check {_HOW_READS_WAIT}"
     )
 
+    def short_sentence(self, found: RegisterReadsChecked, names: NodeNames) -> str:
+        verdict = found.verdict
+        if verdict.wrong or verdict.promised or not (verdict.stale and verdict.unexplained):
+            return ""
+        return f"not linearizable: {verdict.stale:,} of {counted(verdict.reads, 'read')} returned an overwritten value"
+
     def sentence(self, found: RegisterReadsChecked, names: NodeNames) -> str:
         verdict = found.verdict
         is_violated = verdict.unexplained

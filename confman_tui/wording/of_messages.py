@@ -7,7 +7,6 @@ from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
 from confman_tui.history.statement import Quote
 from confman_tui.results.reasons.statements import NotCheckedAgain, RunDidNotPass
 from confman_tui.wording.base import Advice, NoteWording, Wording
-from confman_tui.wording.of_runs import SEARCH_AGAIN
 
 ON_ANY_REASON = Advice("verdict", "")
 ON_FAILED_RUN = Advice("failed", "see why with `confman-tui runs show`, and a failed run's ID")
@@ -16,7 +15,7 @@ ON_MESSAGES = (
     Advice(Reason.ABORTED, ""),
     Advice(Reason.OWN_BUG, "report it, with the file of its traceback"),
     Advice(Reason.FILES_NOT_WRITTEN, "free some space, or choose another --output-dir"),
-    Advice(Reason.LIMIT_NOT_FOUND, SEARCH_AGAIN),
+    Advice(Reason.LIMIT_NOT_FOUND, "raise --max-rate if that ended the search, and search again"),
     Advice(Reason.NO_LEADER, "if none leads now, start a majority of the voters; else read the nodes' logs"),
     Advice(Reason.LEADER_NOT_LISTED, "list every member in --nodes"),
     Advice(Reason.POLLS_REFUSED, "check the credentials, and the rate limit for this client"),

@@ -28,7 +28,6 @@ from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, Wording
 
-SEARCH_AGAIN = "remove what ended the search, and search again"
 _STOPPED_EARLY = Advice(Reason.STOPPED_EARLY, RUN_AGAIN)
 
 
@@ -150,7 +149,7 @@ class ResultsInvalidWording(Wording[ResultsInvalid]):
 
 class NoRateSustainedWording(Wording[NoRateSustained]):
     advice = Advice(Reason.NO_RATE_SUSTAINED, "start lower with --rate, or relax --threshold")
-    not_measured = advice.unless("the search ended early", SEARCH_AGAIN)
+    not_measured = advice.unless("the search ended early", "remove what ended the search, and search again")
     on_busy_machine = advice.unless(Bottleneck.OTHER_PROGRAMS.label, "search again on an idle machine")
 
     def sentence(self, found: NoRateSustained, names: NodeNames) -> str:

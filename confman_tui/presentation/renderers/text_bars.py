@@ -107,9 +107,22 @@ class TextBars:
             label_start = column - (len(label) - 1) // 2
             scale = f"{scale} ".ljust(label_start) + label
         lines: list[StyledLine] = [[(scale, "dim")]]
+        lines += [[(line, "dim")] for line in wrapped(self._hidden_measures_text(), self._width, hang="  ") if line]
         for footnote in self._footnotes():
             lines += [[(line, "warn")] for line in wrapped(footnote, self._width, hang="  ")]
         return lines
+
+    def _hidden_measures_text(self) -> str:
+        """Say what the bars show if that differs between the rows, and their labels have no room for it."""
+        names_by_measure: dict[str, list[str]] = {}
+        for cells, bar in zip(self._picture.numbers.rows, self._picture.bars, strict=True):
+            if bar.value and bar.measure:
+                names_by_measure.setdefault(bar.measure, []).append(cells[0])
+        if self._labels is _Labels.MEASURE_AND_WORDS or len(names_by_measure) < 2:
+            return ""
+        usual = max(names_by_measure, key=lambda measure: len(names_by_measure[measure]))
+        others = [f"{', '.join(names)}: {measure}" for measure, names in names_by_measure.items() if measure != usual]
+        return "; ".join([f"bars: {usual}", *others])
 
     def _footnotes(self) -> Iterator[str]:
         are_reasons_in_rows = self._labels is not _Labels.MARK and not self._picture.has_one_reason

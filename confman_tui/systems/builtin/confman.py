@@ -82,7 +82,7 @@ class Confman:
         ignores_case=True,
         longest_election_timeout_s=3.0,
         compresses=True,
-        remarks={_BLOB_BYTES: "values of 64 KiB and more, which Confman keeps as blobs: much slower"},
+        remarks={_BLOB_BYTES: "Confman keeps values of 64 KiB and more as blobs"},
         advice={
             Meaning.LOGIN: "the API key was refused; set CONFMAN_BENCH_API_KEY",
             Meaning.FORBIDDEN: "this key may read but not write",

@@ -64,3 +64,11 @@ def test_a_reason_of_all_rows_is_given_once(width):
     *picture, last = lines_of(LEFT_OUT, LEFT_OUT, width=width)
     assert last == "? all rows: few successes"
     assert "few successes" not in "".join(picture)
+
+
+@pytest.mark.parametrize(("width", "is_in_footnote"), [(74, True), (134, False)])
+def test_a_bar_of_another_measure_says_so_at_any_width(width, is_in_footnote):
+    of_writes = ChangeBar(speedup=0.5, band=BAND, measure="writes p50", value="2×")
+    lines = lines_of(SAME, SAME, of_writes, width=width)
+    assert (lines[-1] == "bars: p50; row-2: writes p50") == is_in_footnote
+    assert "".join(lines).count("writes p50") == 1
