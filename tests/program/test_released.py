@@ -202,6 +202,18 @@ def test_a_measured_window_a_lower_bound_and_frequent_elections_of_0_10_0(tmp_pa
     assert "3 elections began within 14 s" in said("runs", "show", "watch", *where)
 
 
+def test_runs_of_a_count_a_drill_and_a_watch_of_0_11_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-12", tmp_path / "results")))
+    assert "problems" not in json.loads(said("runs", "--json", *where))
+    result = json.loads(said("runs", "show", "write-stress-1u", "--json", *where))["result"]
+    assert (result["count"], result["requests"], result["think_s"]) == (100, 100, 0)
+    assert "27 of 500 requests in 2.00 s" in said("runs", "show", "46.10-write", *where)
+    (round_,) = json.loads(said("runs", "show", "drill", "--json", *where))["drill"]["rounds"]
+    assert (round_["client_stall_s"], round_["stall_unfinished"]) == (pytest.approx(2.42, abs=0.005), False)
+    assert "durability passed: 0 lost" in said("check", "drill", *where)
+    assert "never without a leader" in said("runs", "show", "watch", *where)
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
