@@ -68,7 +68,7 @@ def session_text(page: ResultPage, details_in: str, terminal: Terminal, comparis
     brief = page.brief(details_in)
     below = [] if comparison is None else [comparison]
     spare_lines = MAX_LINES - len(_render([brief, *below], terminal).splitlines())
-    if spare_lines < 0:
+    if spare_lines < 0 and brief.sections:
         (runs,) = brief.sections
         table = _without_early_rows(runs.table, 1 - spare_lines)  # a line says how many are left out
         brief = replace(brief, sections=(replace(runs, table=table),))

@@ -9,7 +9,7 @@ from confman_tui.session.events import SampleRecorded
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.odd_store import SimulatedStore, run_with_plugin
-from tests.support.simulation.session import open_session, request_scenarios
+from tests.support.simulation.session import open_session, request_scenarios, run_command
 from tests.support.workloads import finding
 
 pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
@@ -38,3 +38,9 @@ async def test_a_node_killed_in_the_dashboard_and_left_down_gives_a_warning_in_e
         assert summary["state"] == "marked"
         assert any("was left down at the end of the run" in one["summary"] for one in summary["findings"])
         assert all(one["check"] != "failed requests" for one in summary["findings"])
+
+
+async def test_a_plain_pass_at_a_fixed_rate_names_that_rate():
+    async with SimulatedCluster() as cluster:
+        ended = await run_command("--scenario read-10u --rate 50 --duration 2", cluster)
+    assert ended.stdout.splitlines()[0].endswith(" with --rate 50/s")

@@ -21,7 +21,7 @@ from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.core.errors import Reason
-from confman_tui.core.text.numbers import counted, name_list
+from confman_tui.core.text.numbers import counted, format_target_rate, name_list
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.count_time import time_texts, time_tile
@@ -111,7 +111,7 @@ def scenarios_headline(
         measured = [*_phrases_of(time_tiles), *_phrases_of(speed), *counts]
         answers = _impact_answers(impact)
         if not (subject or count_time or answers):
-            answers = [results[0].shown_name]  # scripts tell a plain pass by "passed:", so something must follow
+            answers = [_load_text(results[0])]  # scripts tell a plain pass by "passed:", so something must follow
     else:
         labels = labels or [result.name for result in results]
         badge = badge_of(verdict, impact, _blamed_text(verdict, results, labels))
@@ -160,6 +160,12 @@ def _not_a_fact(tile: Tile) -> Tile:
 def _with_failures_in_table(impact: Sequence[Tile]) -> list[Tile]:
     downtime, stall, failed, lost = impact
     return [downtime, stall, _not_a_fact(failed), lost]
+
+
+def _load_text(result: ScenarioResult) -> str:
+    if result.rate is None or result.rate_changes:
+        return result.shown_name
+    return f"{result.shown_name} with --rate {format_target_rate(result.rate)}"
 
 
 def _count_text(results: Sequence[ScenarioResult]) -> str:
