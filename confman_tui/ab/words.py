@@ -18,7 +18,8 @@ from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.results.verdict import Verdict, finding_label, label_of, verdict_from_reasons
 
 LEGEND = (
-    "A, B: geometric means. better, worse: B against A, significant at 5 % over all metrics and "
+    "A, B: geometric means, or plain means for failures and for a metric that was 0 in a sample. "
+    "better, worse: B against A, significant at 5 % over all metrics and "
     "scenarios together, and a change of at least 5 % (tail latency, elections), 1 % (throughput, median) or 0.1 % of "
     "the requests (failures); otherwise the interval is extended to 0"
 )

@@ -1,10 +1,11 @@
 """What the dashboard says of a node that keeps logging an error, and of one whose data differs."""
 
+import re
 from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.health.findings.of_members import DataDiffers, ErrorRepeats
+from confman_tui.cluster.health.findings.of_members import DataDiffers, ErrorRepeats, MemberStalled
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
 from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.core.node_log import LogLevel
@@ -38,3 +39,14 @@ async def test_a_small_terminal_shows_which_node_has_a_problem(tmp_path):
         await screen.emit(HealthChanged(health, news=True))
         chips = screen.lines()[2]
         assert chips.index("data differs") < chips.index("catching up")
+
+
+@pytest.mark.parametrize("progresses", [False, True])
+async def test_a_nodes_log_is_called_stalled_only_if_it_does_not_move(tmp_path, progresses):
+    n0, *others = (MemberHealth(f"n{place}", url, Role.FOLLOWER, True) for place, url in enumerate(URLS[:3]))
+    n0 = replace(n0, evidence=MemberEvidence(responds=True, serves=False, progresses=progresses))
+    async with open_screen(tmp_path, (160, 40)) as screen:
+        health = ClusterHealth(screen.clock.now, (n0, *others), (MemberStalled(members=("n0",), condition="ill"),))
+        await screen.emit(HealthChanged(health, news=True))
+        await screen.press("tab", "enter")
+        assert bool(re.search(r"log +▲ stalled", screen.text())) != progresses

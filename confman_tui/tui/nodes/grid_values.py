@@ -103,7 +103,7 @@ class NodeValues:
             yield self._cell("alarm", clean(alarm, 40), is_problem=True)
         if member.evidence.conflict:
             yield self._cell("conflict", member.evidence.conflict.label, is_problem=True)
-        if self._has_problem(Problem.MEMBER_STALLED):
+        if member.evidence.progresses is False:
             yield self._cell("log", "stalled", is_problem=True)
         elif member.evidence.catching_up:
             yield self._cell("log", "catching up")
