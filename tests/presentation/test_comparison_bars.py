@@ -86,3 +86,22 @@ def test_a_percentile_line_ends_where_its_requests_do():
     assert many_line.points[-1] == pytest.approx((ticks["p99"], 40.0))
     assert {ms for place, ms in many_line.points if place <= ticks["p90"]} == {2.0}
     assert failed_line.name == "failed: no successes"
+
+
+@pytest.mark.parametrize(
+    ("old_keys", "old_nodes_started", "widening"),
+    [
+        (1001, START - 5, "5× for cold nodes on the old side"),
+        (1200, START - 5, "6× for cold nodes and more keys on the old side"),
+        (1040, None, "2.6× for more keys on the old side"),
+    ],
+)
+def test_more_keys_are_named_only_if_they_widen_the_band_noticeably(old_keys, old_nodes_started, widening):
+    cluster = ClusterInfo(nodes_started=old_nodes_started)
+    old_result = replace(result_of_seed(1), entries_before=old_keys)
+    old = manifest("2027-old", cluster=cluster, entries_before=old_keys), old_result
+    new = manifest("2027-new", cluster=ClusterInfo()), replace(result_of_seed(2), entries_before=1000)
+    (bar,) = overview_bars([compare_results(old, new)]).bars
+    assert bar.band_texts == ("2.5× for single runs", widening)
+    without_keys = 2.5 if old_nodes_started is None else 5.0
+    assert bar.band == pytest.approx((1 / 2.5, without_keys * old_keys / 1000))

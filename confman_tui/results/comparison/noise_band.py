@@ -62,6 +62,8 @@ from confman_tui.results.comparison.model import (
 from confman_tui.results.model import DRIFT_FACTOR, TAIL_DRIFT_FACTOR, drift_factor_of
 
 _HANDICAP_FACTOR = 2.0
+_NOTICEABLE_KEY_RATIO = 1.1
+"""A smaller surplus of keys widens the band too, but is not named beside a handicap that doubles it."""
 _MIN_DIFFERENCE_S = 0.1
 """Times near zero change by any factor."""
 _SIZE_UNITS = (ComparisonUnit.BYTES, ComparisonUnit.RATIO)
@@ -204,8 +206,10 @@ def _widening(metric: ComparedMetric, own: _Runs, other: _Runs) -> tuple[float, 
             handicaps.append(Handicap.READ_ROLE)
             factor *= _HANDICAP_FACTOR
     if own.mean_keys is not None and other.mean_keys is not None and own.mean_keys > max(other.mean_keys, 1.0):
-        handicaps.append(Handicap.MORE_KEYS)
-        factor *= own.mean_keys / max(other.mean_keys, 1.0)
+        key_ratio = own.mean_keys / max(other.mean_keys, 1.0)
+        factor *= key_ratio
+        if key_ratio >= _NOTICEABLE_KEY_RATIO or not handicaps:
+            handicaps.append(Handicap.MORE_KEYS)
     return factor, tuple(handicaps)
 
 
