@@ -166,10 +166,11 @@ def metric_text(run: Manifest, title: str) -> str:
     """Return the run's value in this column of `METRIC_COLUMNS`."""
     field, formatter = METRIC_COLUMNS[title]
     value = getattr(run.metrics, field)
+    is_lower_bound = value is not None and field in run.metrics.lower_bounds
     is_downtime = formatter is seconds
     if is_downtime and value:
-        return format_number(duration(value, unfinished=run.metrics.downtime_unfinished))
-    return formatter(value)
+        return format_number(duration(value, unfinished=is_lower_bound or run.metrics.downtime_unfinished))
+    return f"≥ {formatter(value)}" if is_lower_bound else formatter(value)
 
 
 def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:

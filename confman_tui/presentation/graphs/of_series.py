@@ -188,7 +188,8 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
         Line("asked", "offered", [(0.0, 0.0), (x.high, x.high)]),
         line("ok", "achieved", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
     )
-    marks = () if capacity.rps is None else (Mark(capacity.rps, f"{capacity.rps:,}", "knee"),)
+    at_least = "≥ " if capacity.is_lower_bound else ""
+    marks = () if capacity.rps is None else (Mark(capacity.rps, f"{at_least}{capacity.rps:,}", "knee"),)
     y = Axis.log_covering(_y_values(latencies, "line"))
     return [
         Graph(f"Latency by offered {capacity.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),

@@ -91,6 +91,8 @@ def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:
     for number, (point, trial) in enumerate(zip(series.points, capacity.trials, strict=False), start=1):
         outcome = point.results[0].outcome
         text = trial_outcome_text(trial)
+        if any(earlier.rate == trial.rate for earlier in capacity.trials[: number - 1]):
+            text += " (re-check)"
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
         rows.append((str(number), text, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
     heading = ("#", "result", "offered", "achieved", "p50 ms", "p99 ms", "max ms", "failed")

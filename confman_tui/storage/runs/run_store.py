@@ -122,7 +122,7 @@ class StoredRun(msgspec.Struct, frozen=True):
 def read_manifest_with_verdict(folder: Path) -> Manifest:
     """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
     runs stopped in warm-up were saved as failed. Raises ResultsError."""
-    manifest = read_manifest(folder)
+    manifest = _with_capacity_bound(read_manifest(folder), folder)
     metrics = manifest.metrics
     overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
     unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
@@ -139,6 +139,21 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
     if ended is None:
         return manifest
     return msgspec.structs.replace(manifest, metrics=with_verdict_of(metrics, ended))
+
+
+def _with_capacity_bound(manifest: Manifest, folder: Path) -> Manifest:
+    """Add ``rps`` to the lower bounds of a search that did not reach the cluster's limit. Only its own file says so."""
+    metrics = manifest.metrics
+    if not manifest.objective or metrics.rps is None:
+        return manifest
+    try:
+        series = StoredRun(manifest, folder).series()
+    except ResultsError:
+        return manifest
+    if series is None or series.capacity is None or not series.capacity.is_lower_bound:
+        return manifest
+    metrics = msgspec.structs.replace(metrics, lower_bounds=(*metrics.lower_bounds, "rps"))
+    return msgspec.structs.replace(manifest, metrics=metrics)
 
 
 def _is_capacity_trial(step: Manifest, folder: Path) -> bool:

@@ -419,7 +419,8 @@ def details_line(row: RunRow) -> str:
     pieces = [verdict, contents, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:
-        pieces.append(numbers.counted(metrics.elections, "election", grouped=False))
+        at_least = "≥ " if "elections" in metrics.lower_bounds else ""
+        pieces.append(at_least + numbers.counted(metrics.elections, "election", grouped=False))
     if metrics.longest_without_writes_s is not None:
         pieces.append(f"{metric_text(run, 'downtime')} write downtime")
     if metrics.client_stall_s is not None:

@@ -12,13 +12,16 @@ from confman_tui.commands.report import run_report
 from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, UsageError
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
+from confman_tui.results.model import SeriesKind
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.replay.run import requested_run
 from tests.support import result_samples
@@ -50,6 +53,24 @@ def test_a_search_is_one_row_that_opens_into_its_trials(tmp_path, monkeypatch):
     assert "over the limit" in said(tmp_path, "report", trials[1].id, "--format", "markdown")
     with pytest.raises(UsageError, match="no history of its own"):
         said(tmp_path, "export", "latest", "--format", "history")
+
+
+@pytest.mark.parametrize(("last", "listed"), [(TrialOutcome.GENERATOR, "≥ 100.0"), (TrialOutcome.OVERLOADED, "100.0")])
+def test_a_search_is_listed_as_a_lower_bound_unless_it_found_the_limit(tmp_path, last, listed):
+    trials = (Trial(100, TrialOutcome.SUSTAINED), Trial(200, TrialOutcome.SUSTAINED), Trial(200, last))
+    capacity = Capacity("p99 < 50 ms", "reads/s", (*trials, trials[-1]))
+    series = result_samples.user_series({1: 100, 2: 200, 3: 200, 4: 200}, kind=SeriesKind.CAPACITY, capacity=capacity)
+    folder = kept(tmp_path, kind=RunKind.SERIES, objective=capacity.objective, metrics=ManifestMetrics(rps=100.0))
+    save_series(series, result_samples.settings_for(tmp_path), result_samples.CLUSTER, folder.path)
+    assert f"  {listed}  " in said(tmp_path, "runs")
+    shown = said(tmp_path, "runs", "show", "latest").splitlines()
+    assert [line[0] for line in shown if "(re-check)" in line] == ["3", "4"]
+
+
+def test_elections_and_downtime_are_listed_as_lower_bounds(tmp_path):
+    bounds = ("elections", "longest_without_writes_s")
+    kept(tmp_path, metrics=ManifestMetrics(elections=2, longest_without_writes_s=1.5, lower_bounds=bounds))
+    assert "≥ 2  ≥ 1.50 s" in said(tmp_path, "runs")
 
 
 def test_a_failed_step_is_not_hidden_in_a_series_that_does_not_say_so(tmp_path):
