@@ -13,13 +13,14 @@ from hypothesis import strategies as st
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.load.context import RunContext
 from confman_tui.load.metrics.recorder import Recorder
-from confman_tui.load.metrics.second_counts import SecondCounts
+from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.metrics.totals import OPENING_S, RunTotals
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.histogram import LatencyCounts, decode, encode, percentiles_us
 from confman_tui.measurement.sample import SecondSample
+from confman_tui.settings.workload import OperationKind
 from tests.support.load_runs import plan, second_of
 
 NODES = ("http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3")
@@ -226,6 +227,16 @@ def test_the_first_seconds_are_counted_separately():
     assert not opening.left_out
     assert (opening.ok, opening.rps, opening.rest_rps) == (2, 1.0, 2.0)
     assert (opening.p99_us, opening.rest_p99_us) == (9000, 10)
+
+
+def test_requests_in_flight_at_the_end_count_for_the_rest_as_for_the_whole_run():
+    totals = RunTotals(0.0)
+    for second in range(5):
+        totals.add(a_second(float(second), [10] * 100))
+    last = OperationCounts({10: 100}, ok_after_window=2)
+    totals.add(SecondCounts(5.0, 6.0, by_node={"n": {OperationKind.GET: last}}))
+    outcome = totals.outcome(6.0, stopped_early=False)
+    assert (outcome.rps, outcome.opening.rps, outcome.opening.rest_rps) == (100.0, 100.0, 100.0)
 
 
 def test_a_run_too_short_to_separate_its_first_seconds():

@@ -272,8 +272,8 @@ class RunTotals:
         if is_warmup:
             rest_rps = outcome.rps
         else:
-            ended_in_rest = self._after_opening.ok.total() - self._after_opening.ok_after_window
-            rest_rps = ended_in_rest / rest_s
+            served_in_rest = max(0, self._after_opening.ok.total() - outcome.backlog_of())
+            rest_rps = served_in_rest / rest_s
         rest_percentiles = percentiles_us(self._after_opening.latencies_of(), (50.0, 99.0))
         return OpeningSeconds(
             seconds=opening_s,

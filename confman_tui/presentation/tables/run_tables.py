@@ -202,12 +202,11 @@ def member_requests_table(result: ScenarioResult) -> Table:
 def _request_metrics_table(
     row_noun: str, outcomes_by_name: Sequence[tuple[str, NodeOutcome]], run: RunOutcome, notes: list[str]
 ) -> Table:
-    lasted_s = max(run.ended - run.started, 1e-9)
     rows = []
     for name, served in outcomes_by_name:
         counts = map(count, (served.reads, served.writes, served.failed))
         latencies = map(milliseconds, (served.p50_us, served.p99_us))
-        rows.append((name, *counts, rate(served.ok / lasted_s), *latencies))
+        rows.append((name, *counts, rate(run.rps_of(served)), *latencies))
     heading = (row_noun, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
     return Table(
         f"Requests per {row_noun}", heading, rows, notes, optional_columns=("p50 ms", "req/s", "reads", "writes")
@@ -286,12 +285,16 @@ def _violation_rows(v: Verification) -> list[NameValueRow]:
 
 def _coverage_rows(v: Verification, in_warmup: int) -> list[NameValueRow]:
     warmup = f" + {in_warmup:,} warm-up" if in_warmup else ""
+    keys = counted(v.checked, "key")
+    if in_warmup and v.conclusive and v.checked < v.acknowledged:
+        warmup += " overwrites"
+        keys += " (the last write of each)"
     nodes = f", from {v.nodes_read} of {v.nodes} nodes" if v.nodes else ""
     return [
         ("acknowledged", count(v.acknowledged - v.by_probe - in_warmup) + warmup),
         ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
-        ("seeded keys", v.seeded and f"{v.seeded:,} read back"),
-        ("read back", f"{counted(v.checked, 'key')} in {seconds(v.seconds)}{nodes}"),
+        ("seeded keys", v.seeded and f"{v.seeded:,} also read back"),
+        ("read back", f"{keys} in {seconds(v.seconds)}{nodes}"),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
         ("on too few nodes", v.unproven, "warn"),

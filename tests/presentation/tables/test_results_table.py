@@ -9,8 +9,10 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.outcome import NodeOutcome
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
+from confman_tui.presentation.tables.run_tables import node_requests_table, verification_table
 from confman_tui.results.model import Trend
 from confman_tui.settings.scenarios import Routing
 from confman_tui.wording.verdicts import run_note
@@ -310,3 +312,18 @@ def test_redirects_that_led_away_are_named_with_their_target():
     said = "· 40 requests redirected to none of the nodes and not sent there, most by 302 to"
     assert said in in_pipe(result_samples.result(outcome=outcome))
     assert "redirected to none" not in in_pipe(result_samples.result())
+
+
+def test_fewer_keys_than_writes_are_explained_by_the_overwrites_of_the_warm_up():
+    verified = Verification(acknowledged=300, checked=216, seeded=100)
+    rows = dict(verification_table(verified, in_warmup=100).rows)
+    assert rows["acknowledged"] == "200 + 100 warm-up overwrites"
+    assert rows["read back"].startswith("216 keys (the last write of each)")
+    assert rows["seeded keys"] == "100 also read back"
+
+
+def test_the_throughput_of_a_node_is_over_the_measured_window():
+    node = NodeOutcome(result_samples.NODES[0], 0, 150, 0, 0, p50_us=1000, p99_us=2000)
+    outcome = result_samples.outcome(by_node=(node,), window_s=5.0)
+    table = node_requests_table(result_samples.result(outcome=outcome))
+    assert table.rows[0][table.heading.index("req/s")] == "30.0"
