@@ -23,7 +23,8 @@ def pace_text(results: Sequence[ScenarioResult], labels: Sequence[str]) -> str:
     """Say what set the throughput and, of several results, of which; empty if the cluster may have set it in all."""
     labels_by_pacer: dict[str, list[str]] = {}
     for label, result in zip(labels, results, strict=True):
-        if pacer := pacer_of(result):
+        pacer = pacer_of(result)
+        if pacer and label not in labels_by_pacer.get(pacer, ()):
             labels_by_pacer.setdefault(pacer, []).append(label)
     if len(results) == 1:
         return "".join(f"{pacer} caps this throughput" for pacer in labels_by_pacer)

@@ -125,7 +125,7 @@ def test_a_watch_explains_like_elections_once():
     page = watch_page(WatchSummary(), verdict_of_reasons(()), START, [plain_election()] * 10)
     text = unwrapped(brief_text([page], "--verbose", None))
     assert text.count(EXPLAINED) == 1
-    assert "10 similar elections, the longest: " in text
+    assert "10 elections of one kind, the longest: " in text
 
 
 def test_the_phases_of_a_round_end_at_the_first_write_and_its_metrics_stay():

@@ -62,7 +62,7 @@ def test_a_long_session_fits_a_terminal():
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
     assert text.startswith("▲ passed with warnings (stale reads in #8) · 9 runs, 2 elections in them\n")
-    assert re.findall(r"\n2 similar elections, the longest: (#\d), at [\d.]+ s: node-\d elected in term", text) == [
+    assert re.findall(r"\n2 elections of one kind, the longest: (#\d), at [\d.]+ s: node-\d elected in term", text) == [
         "#7"
     ]
     assert "\nbetween runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text

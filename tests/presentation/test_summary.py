@@ -361,7 +361,9 @@ def test_a_run_with_a_kill_and_two_warnings_fits_24_lines_of_80_columns():
     text = shown(killed_run(), width=80)
     assert len(text.splitlines()) <= 24, text
     assert max(map(len, text.splitlines())) <= 80
-    assert all(words in text for words in ("\n▲ 6 of 900 reads stale", "\n▲ load generator", "node-2 elected"))
+    assert all(
+        words in text for words in ("\n▲ 6 of the read check's 900 reads stale", "\n▲ load generator", "node-2 elected")
+    )
 
 
 def test_the_proof_of_a_warning_is_folded_and_that_of_a_failure_is_not():

@@ -47,7 +47,7 @@ def test_a_long_run_lists_the_election_of_its_headline(worst, terminal):
     happened = unwrapped(text.partition("What happened")[2])
     assert f"in term {10 + worst} after 5.75 s" in happened
     assert "write downtime 5.75" in happened
-    assert (happened.count("elected"), happened.count("12 similar elections, the longest: ")) == (1, 1)
+    assert (happened.count("elected"), happened.count("12 elections of one kind, the longest: ")) == (1, 1)
 
 
 def test_an_election_with_another_cause_or_outcome_keeps_its_own_line():
@@ -59,7 +59,7 @@ def test_an_election_with_another_cause_or_outcome_keeps_its_own_line():
     of_watch = elections_as_events([("12:00", one) for one in made], NO_NAMES).brief
     for table in (of_run, of_watch):
         repeated, after_pause, _ = [text for _, text in table.rows if re.search("elected|winner|no new leader", text)]
-        assert re.match(r"2 similar elections, the longest: .*in term 11 after 5.75 s", repeated)
+        assert re.match(r"2 elections of one kind, the longest: .*in term 11 after 5.75 s", repeated)
         assert re.match(r"\S+ elected in term 12", after_pause)
 
 
@@ -68,7 +68,7 @@ def test_repeated_faults_without_an_effect_share_a_line_with_their_undoing():
     for at_s, node in ((1.0, NODES[1]), (4.0, NODES[2]), (7.0, NODES[1])):
         faults += [RunFault(FaultKind.KILL, node, at_s, "schedule"), RunFault(FaultKind.RESTART, node, at_s + 1, "you")]
     events = scenarios_page([result(elections=(), faults=tuple(faults))]).events
-    assert list(events.brief.rows) == [("1.00 s", "3 similar faults, the first: kill 127.0.0.1:6200 (schedule)")]
+    assert list(events.brief.rows) == [("1.00 s", "3 faults of one kind, the first: kill 127.0.0.1:6200 (schedule)")]
     assert len(events.table.rows) == 6
 
 
@@ -89,7 +89,7 @@ def test_a_session_lists_its_like_elections_once_as_the_longest():
     text = unwrapped(session_text(session_page(command), "", Terminal(80)))
     assert "2 runs, 12 elections in them" in text
     assert re.search(
-        r"12 similar elections, the longest: #2, at [\d.]+ s: \S+ elected in term 21 after 5.75 s", text
+        r"12 elections of one kind, the longest: #2, at [\d.]+ s: \S+ elected in term 21 after 5.75 s", text
     ), text
     assert text.count("elected") == 1
 

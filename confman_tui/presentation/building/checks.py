@@ -76,7 +76,7 @@ def expected_reads_text(finding: Finding) -> str:
         return ""
     if not reads.stale:
         return "reads not linearizable, which the system allows"
-    return f"{reads.stale:,} of {counted(reads.reads, 'read')} stale, which the system allows"
+    return f"{reads.stale:,} of the read check's {counted(reads.reads, 'read')} stale, which the system allows"
 
 
 def _undecided_reads_text(reads: ReadsVerdict | None) -> str:

@@ -27,7 +27,7 @@ class RepeatedElection(NamedTuple):
 
     @property
     def prefix(self) -> str:
-        return f"{self.times:,} similar elections, the longest: " if self.times > 1 else ""
+        return f"{self.times:,} elections of one kind, the longest: " if self.times > 1 else ""
 
 
 def each_election_once(labelled: Sequence[tuple[str, Election]]) -> list[RepeatedElection]:
@@ -86,5 +86,5 @@ def _summary_of(occurrences: Sequence[Sequence[Entry]]) -> Entry:
     *earlier, last = sentences
     text = "".join(f"{sentence.removesuffix('.')}; " for sentence in earlier) + last
     which = "longest" if _cost_s(longest) else "first"
-    repeated = f"{len(occurrences):,} similar {_PLURALS.get(kind, 'incidents')}"
+    repeated = f"{len(occurrences):,} {_PLURALS.get(kind, 'incidents')} of one kind"
     return label, Incident(first.at, kind, f"{repeated}, the {which}: {text}", _cost_s(longest))
