@@ -17,6 +17,8 @@ from confman_tui.elections.events import (
     StepDownReason,
 )
 
+_LONG_STALL_S = 2.0
+
 
 class ElectionCause(StrEnum):
     INJECTED = "injected"
@@ -133,6 +135,11 @@ class Election:
     def own_stall_s(self) -> float | None:
         """`client_stall_s` for display: None if that stall is not this election's."""
         return None if self.has_others_stall else self.client_stall_s
+
+    @property
+    def has_long_stall(self) -> bool:
+        """Whether clients waited so much longer than the write downtime that it does not stand for what they felt."""
+        return (self.own_stall_s or 0.0) > (self.without_writes_s or 0.0) + _LONG_STALL_S
 
     @property
     def shown_diagnosis(self) -> ElectionDiagnosis | None:

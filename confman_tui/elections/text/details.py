@@ -25,8 +25,6 @@ _ADVICE_ON_DELAY = {
     DelayKind.NO_QUORUM: "keep a majority of the voters up",
 }
 _ADVICE_ON_STALL = "a shorter --request-timeout frees stalled users sooner"
-_LONG_STALL_S = 2.0
-"""A client stall that outlasts the write downtime by this much is worth advice of its own."""
 
 
 def detail_sentences(election: Election, name_of: NodeNames, *, with_times: bool = True) -> list[str]:
@@ -45,8 +43,7 @@ def what_to_try_text(election: Election) -> str:
     advice = election_advice_text(election)
     if not advice and (delays := [delay for delay in delays_of(election) if delay.kind in _ADVICE_ON_DELAY]):
         advice = _ADVICE_ON_DELAY[max(delays, key=lambda delay: delay.seconds).kind]
-    downtime_s = election.without_writes_s or 0.0
-    has_long_stall = election.stuck_writes and (election.own_stall_s or 0.0) > downtime_s + _LONG_STALL_S
+    has_long_stall = election.stuck_writes and election.has_long_stall
     return "; ".join(filter(None, (advice, _ADVICE_ON_STALL if has_long_stall else "")))
 
 

@@ -76,7 +76,8 @@ def explanation_without_times(election: Election, name_of: NodeNames) -> str:
     delays = [_delay_name(delay, name_of) for delay in _main_delays(delays_of(election))]
     if not delays:
         return f"{start}."
-    return f"{start}. Main delay{plural_s(len(delays))}: {'; '.join(delays)}."
+    label = "The election's main delay" if election.has_long_stall else "Main delay"
+    return f"{start}. {label}{plural_s(len(delays))}: {'; '.join(delays)}."
 
 
 def _delay_name(delay: ElectionDelay, name_of: NodeNames) -> str:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
+from confman_tui.checks.client_stall import own_stall_of
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.elections.election import Election
@@ -31,6 +32,7 @@ from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
+from confman_tui.results.timeline.incident_text import stalled_writes_text
 from confman_tui.results.timeline.incidents import time_in_run_text
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of, reasons_of_part
@@ -58,7 +60,12 @@ def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
     ]
     pages = [part.page for part in parts]
     leader_changes = _leader_changes(parts)
-    notes = [_causes_text(command.runs), *leader_change_notes(leader_changes, names), *_between_runs(command, names)]
+    notes = [
+        *_longest_stall_notes(leader_changes, names),
+        _causes_text(command.runs),
+        *leader_change_notes(leader_changes, names),
+        *_between_runs(command, names),
+    ]
     return ResultPage(
         "session",
         _headline(command, parts, len(leader_changes)),
@@ -126,6 +133,20 @@ def _leader_changes(parts: Sequence[_NumberedPart]) -> list[tuple[str, Election]
                 if not election.leader_stayed:
                     changes.append((f"{number}, {time_in_run_text(run, election.origin, mark='at ')}", election))
     return changes
+
+
+def _longest_stall_notes(leader_changes: Sequence[tuple[str, Election]], names: NodeNames) -> list[str]:
+    """Give the longest client stall of those that the table's write downtime would understate."""
+    with_long_stall = [(when, election) for when, election in leader_changes if election.has_long_stall]
+    if not with_long_stall:
+        return []
+    when, election = max(with_long_stall, key=lambda change: change[1].own_stall_s or 0.0)
+    note = f"{when}: {own_stall_of(election)}"
+    if len(with_long_stall) > 1:
+        note += f", the longest of {len(with_long_stall)}"
+    if election.stuck_writes:
+        note += f"; {stalled_writes_text(election, names)}"
+    return [note]
 
 
 def _blamed_runs_text(command: CommandResult, parts: Sequence[_NumberedPart]) -> str:

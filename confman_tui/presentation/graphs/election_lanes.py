@@ -38,6 +38,7 @@ class LaneState(StrEnum):
     CUT_OFF = "cut off"
     WRITES = "writes succeed"
     NO_WRITES = "write downtime"
+    STALL = "client stall"
     UNKNOWN = "unknown"
 
 
@@ -148,8 +149,17 @@ def writes_lane(election: Election, start_s: float, end_s: float) -> ElectionLan
             changes.append((stopped_s, LaneState.NO_WRITES))
         elif unproven_downtime(election).seconds:
             changes.append((0.0, LaneState.UNKNOWN))
-        changes.append((election.first_write_s, LaneState.WRITES))
+        changes += _from_first_write(election, election.first_write_s)
     return ElectionLane("writes", None, _spans(changes, start_s, end_s))
+
+
+def _from_first_write(election: Election, first_write_s: float) -> list[tuple[float, LaneState]]:
+    """The first write may be the probe's, while the users still wait. Their stall began with the write downtime."""
+    if not election.has_long_stall:
+        return [(first_write_s, LaneState.WRITES)]
+    remaining_s = (election.own_stall_s or 0.0) - (election.without_writes_s or first_write_s)
+    after_stall = LaneState.UNKNOWN if election.stall_unfinished else LaneState.WRITES
+    return [(first_write_s, LaneState.STALL), (first_write_s + remaining_s, after_stall)]
 
 
 def with_present_state(

@@ -112,6 +112,8 @@ def election_picture(
     if election.is_restart:
         title_parts = (title_parts[0], "restart", _leader_after_restart_text(election, name_of))
     explanation = explanation_without_times(election, name_of) or election_cause_text(election, name_of)
+    if election.has_long_stall and election.stuck_writes:
+        explanation = f"{stalled_writes_text(election, name_of)}. {explanation}"
     lines = () if election.diagnosis is None else election.diagnosis.unusual_lines
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),

@@ -38,6 +38,7 @@ _STATE_ROLES = {
     LaneState.CUT_OFF: "cut-off",
     LaneState.WRITES: "lane-writes",
     LaneState.NO_WRITES: "no-writes",
+    LaneState.STALL: "stall",
     LaneState.UNKNOWN: "state-unknown",
 }
 _PHASE_ROLES = dict(zip(ElectionPhaseKind, cycle(PHASES)))

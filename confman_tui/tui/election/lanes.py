@@ -13,7 +13,7 @@ from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.record.phases import ElectionPhase
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneMark, LaneState
 from confman_tui.presentation.graphs.of_election import ElectionPicture, phase_text
-from confman_tui.tui.charts.marks import DOWNTIME_GLYPH
+from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, STALL_GLYPH
 from confman_tui.tui.charts.palette import LANE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import GAP, clean, keep_end, pad, wrap, wrap_pieces
@@ -29,6 +29,7 @@ SPAN_GLYPHS = {
     LaneState.CUT_OFF: "≠",
     LaneState.WRITES: "▇",
     LaneState.NO_WRITES: DOWNTIME_GLYPH,
+    LaneState.STALL: STALL_GLYPH,
     LaneState.UNKNOWN: " ",
 }
 MAX_NAME_WIDTH = 16
@@ -55,6 +56,7 @@ def _span_style(state: LaneState, theme: ThemeStyles) -> str:
         LaneState.CUT_OFF: theme.state(NodeState.SILENT),
         LaneState.WRITES: theme.good,
         LaneState.NO_WRITES: theme.downtime_color,
+        LaneState.STALL: theme.warn,
     }
     return styles.get(state, theme.dim)
 

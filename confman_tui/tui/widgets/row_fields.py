@@ -63,7 +63,7 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
 
 def _length_text(result: ScenarioResult) -> str:
     if result.count is None:
-        return f"{result.duration_s:.1f} s"
+        return f"{result.outcome.measured_s or result.duration_s:.1f} s"  # the time that req/s is of
     return numbers.time_of_count(result.outcome.measured_s)
 
 

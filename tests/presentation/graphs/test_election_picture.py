@@ -104,6 +104,22 @@ def test_only_downtime_and_stall_are_outside_the_phases_and_the_list():
         assert all(picture.rows[mark.row].event.kind is mark.kind for mark in lane.marks)
 
 
+def test_a_stall_that_outlasts_the_downtime_comes_first_and_is_not_drawn_as_success():
+    election = plain_election(client_stall_s=7.06, stalled_users=10, stuck_writes=10, stuck_s=7.0, stuck_on=OTHER)
+    picture = picture_of(election)
+    assert picture.explanation.startswith("10 writes were stalled for 7.0 s on other. ")
+    assert "Main delay" not in picture.explanation
+    assert states(election)["writes"] == ["writes succeed", "write downtime", "client stall"]
+    assert "client stall" in [label for _, label in draw_election(picture).legend]
+
+
+def test_a_long_stall_without_stalled_writes_gets_no_cause():
+    election = plain_election(client_stall_s=7.06, stalled_users=10)
+    assert "stalled" not in picture_of(election).explanation
+    assert states(election)["writes"][-1] == "client stall"
+    assert states(plain_election(client_stall_s=1.6, stalled_users=10))["writes"][-1] == "writes succeed"
+
+
 def test_an_election_of_an_early_release_has_its_steps_in_the_list():
     rows = picture_of(plain_election(events=(), serving_s=1.4)).rows
     assert [(row.time, row.text) for row in rows[:2]] == [

@@ -142,7 +142,8 @@ def test_nine_lanes_stay_above_the_events_at_80_by_24():
 
 @pytest.mark.parametrize("table", [{}, ASCII_TABLE, CONSOLE_TABLE], ids=["Unicode", "ASCII", "console"])
 def test_the_glyphs_of_a_nodes_lane_differ_without_colour(table):
-    glyphs = [glyph for state, glyph in SPAN_GLYPHS.items() if state not in (LaneState.WRITES, LaneState.NO_WRITES)]
+    of_writes = (LaneState.WRITES, LaneState.NO_WRITES, LaneState.STALL)
+    glyphs = [glyph for state, glyph in SPAN_GLYPHS.items() if state not in of_writes]
     glyphs += [symbol.glyph for symbol in MARK_SYMBOLS.values()]
     shown = sorted(glyph.translate(table) for glyph in glyphs)
     assert shown == sorted(set(shown))
