@@ -189,7 +189,7 @@ def why_history_unavailable(state: UiState) -> str | None:
 def _why_comparison_unavailable(context: KeyContext) -> str | None:
     state = context.state
     if state.busy or state.pending_scenarios:
-        return "The comparison opens once the runs have ended."
+        return f"Press {shown_key('compare', state.keymap)} again when the runs have ended."
     if context.compared_run_id is None:
         return f"Nothing has run yet; {shown_key('history', state.keymap)} compares saved runs."
     return None

@@ -119,7 +119,7 @@ def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
         try:
             compare_runs(_with_repeats(store, other, run), _with_repeats(store, run, other))
         except UsageError as error:
-            obstacles.append(obstacle_text(error))
+            obstacles.append(_short_obstacle_text(error))
         else:
             return other
     if not obstacles:
@@ -128,6 +128,13 @@ def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
         )
     which = "No earlier run" if len(earlier) <= MAX_RUNS_TRIED else f"None of the last {MAX_RUNS_TRIED} runs"
     raise NoComparableRunError(f"{which} is comparable. {obstacles[0]}.")
+
+
+def _short_obstacle_text(error: UsageError) -> str:
+    """A toast has room for the remedy of one difference, but not for those of several."""
+    if isinstance(error, NotComparableError) and len(error.reasons) > 1:
+        return f"The previous one differs in {'; '.join(error.reasons)}"
+    return obstacle_text(error)
 
 
 def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:

@@ -22,7 +22,7 @@ from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.presentation.building.comparisons import details_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.suites import Suite
+from confman_tui.results.suites import Suite, suites_among
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.border import CLOSE
@@ -111,8 +111,15 @@ class SavedRunTasks:
             run = self.store.find(run_id)
             if with_its_suite and run.manifest.suite:
                 return compare_with_previous_suite(self.store, run.manifest.suite)
-            return reading.load_comparison(self.store, reading.previous_comparable_run(self.store, run), run)
+            try:
+                previous = reading.previous_comparable_run(self.store, run)
+            except NoComparableRunError as error:
+                if with_its_suite and len(suites_among(self.store.runs())) > 1:
+                    raise NoComparableRunError(f"{error} {history_key} compares the saved suites.") from error
+                raise
+            return reading.load_comparison(self.store, previous, run)
 
+        history_key = cast(DialogHost, self.screen.app).shown_key("history")
         self._compare(load)
 
     def _compare(self, load: Callable[[], reading.ComparedRuns | ComparedSuites]) -> None:

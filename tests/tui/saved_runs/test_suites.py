@@ -115,6 +115,20 @@ async def test_the_key_says_why_it_has_nothing_to_compare(tmp_path):
         await until(lambda: "no earlier suite is saved" in board.toasts()[-1], board.toasts)
 
 
+async def test_after_a_run_that_is_not_comparable_the_key_points_to_the_suites(tmp_path):
+    keep_two_suites(tmp_path)
+    result = replace(screen_runs.result("write-10u", START, election=False), users=50, entries_before=9_000)
+    result = replace(result, run_id=screen_runs.keep(tmp_path, result, users=50, entries_before=9_000).id)
+    async with open_screen(tmp_path) as board:
+        await board.emit(PhaseChanged(Phase.RUNNING, START), ScenarioStarted(result.name, START, 50, 15.0, 9_000, 1024))
+        await board.press("C")
+        assert board.toasts()[-1] == "Press C again when the runs have ended."
+        await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, board.clock.now))
+        await board.press("C")
+        await until(lambda: any("is comparable" in toast for toast in board.toasts()), board.toasts)
+        assert board.toasts()[-1].endswith("against 9,000. h compares the saved suites.")
+
+
 async def test_a_third_locustfile_moves_the_comparison_to_a_function_key(tmp_path):
     paths = [tmp_path / f"{name}.py" for name in ("shop", "search", "login")]
     for path in paths:
