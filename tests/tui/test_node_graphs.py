@@ -7,6 +7,7 @@ import pytest
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
 from confman_tui.core.sizes import MB
+from confman_tui.core.text.numbers import time_of_day
 from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, MetricsScraped, NodesSampled
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
@@ -50,6 +51,7 @@ async def test_two_keys_show_whether_memory_came_back_and_the_longest_snapshot(t
     async with open_screen(tmp_path, size) as board:
         await board.emit(replace(screen_story.configuration(), election_timeout_ms=(1000, 3000)))
         await use_for_two_seconds(board, 140)
+        before_load = time_of_day(board.clock.now, decimals=0)
         await board.after_a_run()
         now = board.clock.now
         await use_for_two_seconds(board, 310, LoggedSnapshot(A, now, 4.33, 127 * MB), LoggedSnapshot(A, now + 2, 0.1))
@@ -59,7 +61,7 @@ async def test_two_keys_show_whether_memory_came_back_and_the_longest_snapshot(t
         await board.press("tab", "enter")
         await board.drawn()
         wanted = (
-            "memory · MB +10.0 since before the load in use 150",
+            f"memory · MB +10.0 since {before_load} (before load), peak 310 in use 150",
             "CPU · % of a core in use 37",
             "snapshots 2 · longest 4.33 s, 127 MB · election timeout from 1 s",
             "snapshot time",

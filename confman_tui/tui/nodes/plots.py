@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.core.sizes import MB
+from confman_tui.core.text.numbers import time_of_day
 from confman_tui.tui.charts.columns import ColumnValues
 from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.health import gaps_while_idle
@@ -52,7 +53,8 @@ class NodeMemoryPlot(_NodePlot):
                 (start, end, baseline.memory_bytes / MB) for start, end, _ in readings if end > baseline.at
             )
             lines.insert(0, Series("", "before", level))
-            headline = f"{growth_bytes / MB:+z,.1f} since before the load"
+            growth = f"{growth_bytes / MB:+z,.1f} since {time_of_day(baseline.at, decimals=0)} (before load)"
+            headline = f"{growth}, peak {baseline.peak_bytes / MB:,.0f}"
         return Plot("memory · MB", lines=lines, headline=headline, starts_at_zero=False)
 
 

@@ -33,6 +33,8 @@ class MemoryBaseline(NamedTuple):
     at: float
     memory_bytes: int
     pid: int | None
+    peak_bytes: int = 0
+    """The most that it has used since."""
 
 
 class NodeStore:
@@ -58,8 +60,12 @@ class NodeStore:
             if usage.memory_bytes is not None:
                 self.nodes_with_memory |= {usage.node}
             baseline = self.memory_baselines.get(usage.node)
-            if baseline is not None and (usage.memory_bytes is None or usage.pid != baseline.pid):
+            if baseline is None:
+                continue
+            if usage.memory_bytes is None or usage.pid != baseline.pid:
                 del self.memory_baselines[usage.node]
+            elif usage.memory_bytes > baseline.peak_bytes:
+                self.memory_baselines[usage.node] = baseline._replace(peak_bytes=usage.memory_bytes)
         self.snapshots.add(event.snapshots)
         self.add_lines(event.lines)
 
@@ -73,7 +79,8 @@ class NodeStore:
         for usage in self.latest_usage:
             if usage.memory_bytes is not None:
                 read_at, _ = self._readings[-1]
-                self.memory_baselines.setdefault(usage.node, MemoryBaseline(read_at, usage.memory_bytes, usage.pid))
+                baseline = MemoryBaseline(read_at, usage.memory_bytes, usage.pid, peak_bytes=usage.memory_bytes)
+                self.memory_baselines.setdefault(usage.node, baseline)
 
     def memory_growth_bytes(self, node: str) -> int | None:
         """Return how much more the node's process uses than at its baseline; None without one."""
