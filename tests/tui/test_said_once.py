@@ -72,7 +72,7 @@ async def test_the_downtime_is_once_in_the_picture_and_once_in_the_verdict_line(
         assert count_by_place(board, r"1\.62|1\.6s") == (1, 1, 0)
         assert count_by_place(board, r"1\.73")[1:] == (1, 0)
         assert "0 lost" in verdict_line(board)
-        assert "paced by think time; z finds the limit" in board.text()
+        assert "write-10u: paced by think time; z finds the limit" in board.text()
         for usual in ("generator", "polling every", "tier small", "durability passed", "ready"):
             assert usual not in board.text()
 

@@ -26,6 +26,18 @@ async def test_it_says_who_leads_and_why_keys_do_nothing(tmp_path):
         assert not board.asked("run_scenarios")
 
 
+async def test_nobody_is_electing_before_a_follower_has_noticed(tmp_path):
+    async with open_screen(tmp_path, read_only=True) as board:
+        lost = board.clock.now
+        node_state = screen_story.NodeState
+        for state, is_electing in ((node_state.FOLLOWER_OF_DEAD, False), (node_state.NOT_READY, True)):
+            states = {0: node_state.REFUSED, 1: state, 2: node_state.FOLLOWER_OF_DEAD}
+            await board.emit(ClusterChanged(screen_story.view(lost, leader=None, since=lost, states=states), 0.0))
+            await board.drawn()
+            assert "NO LEADER" in board.lines()[1]
+            assert ("electing" in board.lines()[1]) == is_electing
+
+
 async def test_back_goes_to_the_chosen_event_of_another_day(tmp_path):
     async with open_screen(tmp_path, read_only=True) as board:
         lost = board.clock.now

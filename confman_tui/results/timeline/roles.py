@@ -222,11 +222,13 @@ class Roles:
         self._were_all_down = False
         self._leader_reported_with_old_term = False
 
-    def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
-        """Return (start, end, (state, term)) of a node within the interval, as far as known."""
-        if node not in self.nodes:
+    def states(
+        self, node: str, start: float, end: float, *, held_s: float = 0.0
+    ) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
+        """Return (start, end, (state, term)) of a node within the interval, up to ``held_s`` after the latest view."""
+        if node not in self.nodes or self.known_until is None:
             return []
-        return self.nodes[node].between(start, min(end, self.known_until or start))
+        return self.nodes[node].between(start, min(end, self.known_until + held_s))
 
     def leader_changes(self, start: float, end: float) -> tuple[LeadershipStart, ...]:
         """Return the leader changes within the interval, without the first leader seen."""

@@ -108,7 +108,7 @@ async def _prepare_run(
     if leader is None or session.stopping():
         return None
     if cluster.monitor.fast_polling:
-        text = f"{scenario.name} starts in a few seconds: waiting for fast polling to end"
+        text = f"{scenario.name} starts in a few seconds"
         session.notice(text, title=f"{scenario.name} starts shortly")
         await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     plan = plan_for(session, scenario, step)

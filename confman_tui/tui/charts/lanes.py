@@ -11,8 +11,10 @@ from rich.cells import cell_len
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
+from confman_tui.core.silence import DEFAULT_POLL_S, MIN_UNOBSERVED_S
 from confman_tui.core.text.numbers import format_age, seconds
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
+from confman_tui.results.disruptions import Outage
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells, write_label
 from confman_tui.tui.charts.columns import Grid
@@ -29,6 +31,8 @@ NO_WRITES_SENT_GLYPH = "·"
 NO_WRITES_SENT_TEXT = " no writes sent "
 PROBE_GLYPH, PROBE_TEXT = "◦", "probe writes only"
 RUN_GLYPH = "█"
+_VIEW_HOLDS_S = MIN_UNOBSERVED_S + DEFAULT_POLL_S
+"""A change of a node's state arrives at once, but an unchanged state only with the first poll after a second."""
 FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 """The glyphs in the reads lane for up-to-date, stale and refused reads."""
 
@@ -85,7 +89,7 @@ class Lanes:
             (
                 names(node),
                 "leader bold" if node == leader else "label",
-                _node_lane(grid, history, node, leader),
+                _node_lane(grid, history, node, leader, axis.now),
             )
             for node in self.nodes(history)
         ]
@@ -125,10 +129,16 @@ class Lanes:
                 cells[cell] = BLANK
         _mark_probe_writes(cells, view)
         for outage in outages:
-            length = seconds(outage.seconds)
-            texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
-            write_label(cells, grid.cells_of(outage.start, outage.end), texts, "downtime-label bold")
+            write_label(cells, grid.cells_of(outage.start, outage.end), _outage_labels(outage), "downtime-label bold")
         return cells
+
+
+def _outage_labels(outage: Outage) -> tuple[str, ...]:
+    """Return the labels, the longest first. While an outage lasts, only the verdict line has its length so far."""
+    if outage.lasting:
+        return " write downtime ", " downtime "
+    length = seconds(outage.seconds)
+    return f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s"
 
 
 def label_width(names: NodeNames, width: int) -> int:
@@ -142,9 +152,9 @@ def fit_label(text: str, width: int) -> str:
     return pad(keep_end(clean(text), width - 1), width)
 
 
-def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> Cells:
+def _node_lane(grid: Grid, history: History, node: str, leader: str | None, now: float) -> Cells:
     """Draw a node's states. Only the latest reign of ``leader`` is highlighted."""
-    periods = history.timeline.roles.states(node, grid.start, grid.end)
+    periods = history.timeline.roles.states(node, grid.start, min(grid.end, now), held_s=_VIEW_HOLDS_S)
     reigns = [begin for begin, _, (state, _) in periods if state is NodeState.LEADER]
     highlighted = reigns[-1] if reigns and node == leader else None
     cells = [BLANK] * grid.cells

@@ -221,6 +221,9 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     elected = next((node for node in view.nodes if node.state is NodeState.ELECTED), None)
     if elected is not None:
         return f"{term}, {state.names(elected.node)} {STATE_TEXT[NodeState.ELECTED]}"
+    reachable = (node for node in view.nodes if node.state not in UNREACHABLE_STATES)
+    if all(node.state is NodeState.FOLLOWER_OF_DEAD for node in reachable):
+        return term  # nobody has noticed, so nobody is electing
     return f"{term}, electing"
 
 

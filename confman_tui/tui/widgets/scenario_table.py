@@ -105,9 +105,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
             parts.append(Part(baseline, rank=PartRank.PRIMARY))
         if isinstance(row, Row) and row.is_paced_by_think_time:
-            parts.append(
-                Part(f"req/s: paced by {pace_text(state, row)}", rank=PartRank.PRIMARY, short="req/s: think time")
-            )
+            pace = f"{row.name}: paced by {pace_text(state, row)}"
+            parts.append(Part(pace, rank=PartRank.PRIMARY, short=f"{row.name}: think time"))
         hint = fit_line(width - 2, parts, gap=" · ").plain
         if Content(hint).markup != (self.border_subtitle or ""):
             self.border_subtitle = Content(hint)

@@ -88,10 +88,10 @@ async def test_graphs_and_verdict_follow_the_selection(folder, runs, size):
         await board.press("escape")
         assert board.app.window.fitted_run[0] == "read-1u"
         assert "read-1u passed" in board.app.dashboard.verdict.render().plain
-        await click(board, "write-30u", board.app.dashboard.table)
+        await click(board, "✓ write-30u", board.app.dashboard.table)
         await shows(board, "cluster · write-30u")
         assert board.at_home()
-        await click(board, "write-30u", board.app.dashboard.table)
+        await click(board, "✓ write-30u", board.app.dashboard.table)
         await shows(board, "C compare")
 
 

@@ -213,6 +213,22 @@ def test_lanes_show_the_story_of_an_election_without_colour():
     assert "7 ★ :6200" in terms
 
 
+def test_a_node_lane_reaches_the_present_until_the_next_view_is_overdue():
+    history = filled(2)
+    last_view_at = history.timeline.roles.known_until
+
+    def lane_length(after_s):
+        return len(lane_texts(history, TimeAxis(T0, T0 + 10, last_view_at + after_s))[0].rstrip())
+
+    assert lane_length(0.0) < lane_length(0.9) < lane_length(2.0) == lane_length(5.0)
+
+
+def test_write_downtime_has_no_length_while_it_lasts():
+    history = filled(10)
+    history.apply(events.WritesAcknowledged((), T0 + 16, WriteWindow(T0 + 10, None, 0.05)))
+    assert "░ write downtime ░" in lane_texts(history, TimeAxis(T0, T0 + 18, T0 + 16))[3]
+
+
 def test_write_downtime_is_labelled_with_its_length():
     history = History()
     history.apply(events.ConfigurationChanged("small", 5, 20, NODES[0], NODES, True))
