@@ -74,7 +74,7 @@ async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_
         await board.drawn()
         title, *first = (line.strip("│ ▁▂▃▄▅▆▇") for line in board.lines()[1:-1])
         assert title == "Start here"
-        assert [line.split()[0] for line in first if line] == [*"aC2suzkWre", "tab", "enter", *"tFhoq"]
+        assert [line.split()[0] for line in first if line] == [*"aC2suzkrWe", "tab", "enter", *"tFhoq"]
         assert "d manual and glossary" in board.lines()[-1]
         keys = str(board.app.screen.query_one("#help-keys").content)
         assert "write-stress-10u" in keys
