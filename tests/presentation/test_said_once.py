@@ -95,6 +95,13 @@ def test_early_runs_that_did_not_fail_give_way_to_fit_a_terminal():
     assert f"\n{40 - len(shown)} earlier runs are not shown\n" in text
 
 
+def test_the_note_on_think_time_does_not_cite_the_number_of_a_run_that_is_left_out():
+    paced = result(elections=(), outages=())
+    text = summary(paced, paced, *[run(500)] * 38)
+    assert "earlier runs are not shown" in text
+    assert "· think time caps req/s in write-10u\n" in text
+
+
 @pytest.mark.parametrize(("bound_runs", "where"), [(2, "write-1u, write-2u"), (4, "4 of 5 runs"), (5, "all 5 runs")])
 def test_many_runs_with_one_warning_are_counted(bound_runs, where):
     runs = [result(f"write-{users}u") for users in range(1, 6)]

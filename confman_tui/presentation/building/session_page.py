@@ -114,9 +114,9 @@ def _remarks(command: CommandResult, parts: Sequence[_NumberedPart], names: Node
         yield from of_run(number, page.warnings)
         if isinstance(result, ScenarioResult):
             yield from of_run(number, [*changed_load_remarks(result), *busy_applying_remarks(result, names)])
-    numbers = [part.number for part in parts if isinstance(part.result, ScenarioResult)]
-    if len(numbers) > 1:  # the note on a single run does not name it
-        yield from pace_remarks(command.scenarios, numbers)
+    if len(command.scenarios) > 1:  # the note on a single run does not name it
+        # By name, not by number: the rows of early runs may be left out.
+        yield from pace_remarks(command.scenarios, [run.shown_name for run in command.scenarios])
     for finding in command.findings_outside_parts:
         if finding.check != between_runs.CHECK:
             yield from remarks_of(reasons_of([finding]), [finding], RemarkContext(names, command.runs))
