@@ -21,11 +21,12 @@ from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
 
 DEMO = ["--demo", "--demo-ports", "16100,16200,16300", "--rounds", "3"]
+SHORT_SUITE = [*DEMO[:3], "--duration", "5", "--reads", "leader"]
 LAUNCHED_DRILL = ["drill", "--launch", "etcd", "--rounds", "3"]
 PICTURE_KEY = "\x1bOQ"
 """F2, as a terminal sends it."""
 ESCAPE = "\x1b"
-REPORT_SIZE = {"width": 1200, "height": 1300}
+REPORT_SIZE = {"width": 1200, "height": 1345}
 
 
 def picture(screen: TerminalProgram, target: Path) -> None:
@@ -90,24 +91,26 @@ def drill(screen: TerminalProgram, target: Path) -> None:
 
 
 def launched_drill(screen: TerminalProgram, target: Path) -> None:
-    """``drill --launch etcd``, some seconds after its second kill."""
+    """``drill --launch etcd``, some seconds after it has reached term 4."""
     wait_for(lambda: screen.shows("term 4"), screen.said, deadline_s=180.0)
     time.sleep(7.0)
     picture(screen, target)
 
 
-def runs_to_compare(home: Path) -> None:
-    """The default scenarios, before and after 10 ms are added between the nodes."""
-    arguments = ["--demo", "--demo-ports", "auto", "--headless", "--duration", "5"]
-    for side in (["--label", "before"], ["--label", "after", "--demo-rtt", "10ms"]):
-        done = run([*arguments, *side], home, timeout_s=300.0)
-        if done.returncode:
-            raise SystemExit(done.stderr)
+def slower_suite(home: Path) -> None:
+    """The default scenarios, with 10 ms between the nodes."""
+    done = run([*SHORT_SUITE, "--headless", "--demo-rtt", "10ms"], home, timeout_s=300.0)
+    if done.returncode:
+        raise SystemExit(done.stderr)
 
 
 def comparison(screen: TerminalProgram, target: Path) -> None:
-    """The two latest suites, as `C` compares them."""
+    """The same scenarios without that delay, as `C` compares them with the slower suite."""
     screen.wait_idle()
+    screen.press("a")
+    runs = screen.home / "results" / "runs"
+    wait_for(lambda: len(list(runs.glob("*/*mixed-10u_summary.json"))) == 2, screen.said, deadline_s=180.0)
+    time.sleep(3.0)
     screen.press("C")
     screen.wait_shows("by percentile")
     time.sleep(2.0)
@@ -122,7 +125,7 @@ def report(home: Path, target: Path) -> None:
     done = run([*arguments, "--faults", "kill leader @5s for 5s"], home, timeout_s=120.0)
     if done.returncode:
         raise SystemExit(done.stderr)
-    (page,) = (home / "results").glob("*.html")
+    (page,) = (home / "results").rglob("*.html")
     with chromium(home / "browser") as browser:
         browser.size(**REPORT_SIZE)
         browser.open(page)
@@ -141,8 +144,9 @@ SCREENS = {
 
 def take_screen(name: str, home: Path, folder: Path) -> None:
     if name == "compare":
-        runs_to_compare(home)
-    screen = TerminalProgram(LAUNCHED_DRILL if name == "launch" else DEMO, home)
+        slower_suite(home)
+    arguments = {"launch": LAUNCHED_DRILL, "compare": SHORT_SUITE}.get(name, DEMO)
+    screen = TerminalProgram(arguments, home)
     suffix = "gif" if name == "dashboard" else "svg"
     try:
         SCREENS[name](screen, folder / f"{name}.{suffix}")
