@@ -196,9 +196,6 @@ class ClaimLostWording(Wording[ClaimLost]):
         "a fault lost other writes too", "see to the lost writes first: the claim was written like them"
     )
 
-    def short_sentence(self, found: ClaimLost, names: NodeNames) -> str:
-        return "the run's claim on its tier is gone: it was lost, or somebody removed it"
-
     def sentence(self, found: ClaimLost, names: NodeNames) -> str:
         return (
             "the run's claim on its tier is gone: either the cluster lost acknowledged writes, as in a restore from a "

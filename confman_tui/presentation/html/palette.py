@@ -36,7 +36,7 @@ STATES = {
     "state-silent": "#904cc3",
     "no-leader": "#e389a7",
     "state-not_ready": "#afab6e",
-    "candidate": "#ad880b",
+    "candidate": "#b49000",
     "not-observed": "#576374",
     "cut-off": "#605999",
     "state-elected": "#0db8cd",

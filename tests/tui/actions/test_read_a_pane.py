@@ -41,8 +41,7 @@ async def test_the_tables_border_names_the_run_of_a_warning_unless_it_is_selecte
         await board.press("down", "down")
         assert "▲ write-1u: " in board.app.dashboard.table.border_subtitle
         await board.press("up")
-        assert "write-1u" not in board.app.dashboard.table.border_subtitle
-        assert "lost" in board.app.dashboard.table.border_subtitle
+        assert board.app.dashboard.table.border_subtitle.startswith("▲ 1 write lost")
 
 
 @at_all_sizes

@@ -103,7 +103,8 @@ async def test_keys_typed_ahead_do_not_answer_a_confirmation(tmp_path, packet, a
         board.session.closes_at_once = False
         await start_a_run(board)
         await board.send(packet)
-        assert [type(screen) for screen in board.app.screen_stack[1:]] == [ConfirmDialog]
+        (dialog,) = board.app.screen_stack[1:]
+        assert isinstance(dialog, ConfirmDialog)
         assert commands(board) == []
         await board.send("yy\r")
         assert board.at_home()
