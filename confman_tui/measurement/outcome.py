@@ -126,7 +126,7 @@ class RunOutcome(AllPercentiles):
     reads_failed: int = 0
     writes_failed: int = 0
     redirect_p50_us: int | None = None
-    """Median time that redirects added to successful requests; None when none was redirected."""
+    """Median time that redirects added to successful requests; None when no redirect was timed."""
     redirect_max_us: int | None = None
     file_error: str = ""
     """Why Locust's CSV files could not be written; empty if they were written or not requested."""

@@ -168,9 +168,11 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
     if not own and draft.given_as_flag("locust-args"):
         raise UsageError("what follows -- is for Locust, and needs a locustfile; name one with -f")
     if own and draft.given_as_flag("locustfile"):
-        draft.refuse_flags(
-            ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out"
-        )
+        draft.refuse_flags(["rate", "expect-workers"], "{flag} is not supported with --locustfile; leave it out")
+        advice = "leave it out"
+        if draft.settings.takes("reads"):
+            advice = f"use --reads {draft.settings.writes}, which applies to all of the file's requests"
+        draft.refuse_flags(["writes"], f"{{flag}} is not supported with --locustfile; {advice}")
 
 
 def _choose_scenario_of_search(draft: SettingsDraft) -> None:

@@ -53,6 +53,8 @@ def test_two_dashes_still_precede_the_arguments_of_other_commands():
         ("-f a.py --locust-args x", "put Locust's options after --"),
         ("-f a.py --rate 5", "--rate is not supported"),
         ("-f a.py --expect-workers 1", "--expect-workers is not supported"),
+        ("-f a.py --writes leader", "--writes is not supported with --locustfile; use --reads leader,"),
+        ("drill -f a.py --writes leader", "--writes is not supported with --locustfile; leave it out"),
         ("-f a.py --read-only --namespace x", "leave --locustfile out"),
         ("capacity -f a.py", "--locustfile can't be used with confman-tui capacity"),
         ("drill -f a.py -f drill.py", "a drill takes one locustfile"),

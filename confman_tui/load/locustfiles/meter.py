@@ -1,9 +1,9 @@
 """Counts the requests of a locustfile's users, in a worker.
 
 All we learn about such a request is in Locust's request event, which the file may fire itself with any values. From
-it, `Meter.on_request` works out the node, whether it was a read, its latency, and the cause of a failure. Distinct
-request names and error texts are limited. Locust's own statistics, which have no such limits, are left alone and not
-batched: the file may read them at any time.
+it, `Meter.on_request` works out the node, whether it was a read or was redirected, its latency, and the cause of a
+failure. Distinct request names and error texts are limited. Locust's own statistics, which have no such limits, are
+left alone and not batched: the file may read them at any time.
 
 A request's node is a base URL of the cluster, or `UNKNOWN_NODE` if its URL leads elsewhere, or `NO_NODE` if it has no
 URL, as with a client for another protocol.
@@ -26,6 +26,7 @@ from msgspec import structs
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
 from confman_tui.load.locust_support.batched_stats import BatchedStats
+from confman_tui.load.locustfiles.redirects import failed_at_redirect_target, followed_redirect
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
@@ -162,10 +163,12 @@ class Meter:
         response: Any = None,
         context: Any = None,
         start_time: Any = None,
+        redirect_us: Any = None,
         **_: Any,
     ) -> None:
-        """Count a request. This runs for each one, so its steps are not functions of their own, and the unused keywords
-        of Locust's clients are named because that is faster than ``**``."""
+        """Count a request. This runs for each one, so most of its steps are inline, and the unused keywords of
+        Locust's clients are named because that is faster than ``**``. Only our own user classes report
+        ``redirect_us``."""
         method, shown_name, label, is_read = (
             self._stats_rows.get((request_type, name))
             or self._new_stats_row(request_type, name)  # also for each request beyond `MAX_NAMES`
@@ -192,13 +195,19 @@ class Meter:
             response_time = _plain_number(response_time)
             response_length = int(_plain_number(response_length) or 0)
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
-        failure = self._classify_failure(exception, response, node, url) if exception else None
+        failure = None
+        if exception:
+            failure = self._classify_failure(exception, response, node, url)
+            node = self._first_node(failure, response, node)
         at = now()
         self.last_request_at = at
         sent_at = at - (took_ms or 0.0) / 1000
 
         # The recorder gets every read as a GET and every write as a PUT; ``label`` keeps the file's type and name.
-        self.recorder.on_request("GET" if is_read else "PUT", took_ms, failure, None, node, None, None, label, sent_at)
+        kind = "GET" if is_read else "PUT"
+        redirect_us = _plain_redirect_us(redirect_us)
+        is_redirected = followed_redirect(response)
+        self.recorder.on_request(kind, took_ms, failure, None, node, redirect_us, None, label, sent_at, is_redirected)
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length)
         if failure is not None:
             self.unreported_stats.log_error(method, shown_name, failure.text)
@@ -214,6 +223,15 @@ class Meter:
         self.stalls.on_failure(number, at, failure.cause)
         if failure.cause not in REFUSAL_CAUSES:  # neither throttled nor denied
             self.stalls.begin_think_time(number, at)  # the time until its next request is no part of its stall
+
+    def _first_node(self, failure: RequestFailure, response: Any, reported_node: str) -> str:
+        """Return the node that a failed request was sent to first, for which a redirected request counts. If Locust
+        has reported the redirect's target instead, note that as the failure's node."""
+        number = self.user_numbers.get(getcurrent())
+        if number is None or not failed_at_redirect_target(response):
+            return reported_node
+        failure.node = reported_node
+        return self.node_in_flight(number) or reported_node
 
     def _system_reads(self, request_type: Any, path: Any, response: Any) -> bool:
         """Return whether the system knows the request as a read. Without a URL, ``path`` is the request's name."""
@@ -330,6 +348,11 @@ def _plain_number(value: Any) -> float | None:
     except (TypeError, ValueError):
         return None
     return number if isfinite(number) else None
+
+
+def _plain_redirect_us(value: Any) -> int | None:
+    """Return the time of a redirect; None for anything else that a file's own event has under that keyword."""
+    return value if type(value) is int and 0 <= value < _MAX_LATENCY_MS * 1000 else None
 
 
 def _request_body(response: Any) -> bytes:

@@ -123,16 +123,17 @@ class Recorder:
         member: str | None = None,
         label: str | None = None,
         began: float = inf,
+        is_redirected: bool = False,
         **_: Any,
     ) -> None:
         """Count a request that has ended; ``response_time`` is in ms, or None if unknown. ``late_us`` is how long
         after its due time an open loop's request began, which counts as latency. ``node`` is where the request was sent
         first, and ``redirect_us`` the time until it was redirected (None: it was not). ``member`` responded behind a
         load balancer. ``label`` is the request's key in `SecondCounts.named`. ``began`` is when it was sent or,
-        in an open loop, was due."""
+        in an open loop, was due. ``is_redirected`` counts a redirect whose time is unknown."""
         if began < self._warmup_requests_before and self._of_warmup is not None:
             self._of_warmup.on_request(
-                request_type, response_time, exception, late_us, node, redirect_us, member, label
+                request_type, response_time, exception, late_us, node, redirect_us, member, label, inf, is_redirected
             )
             return
         if (at := self._clock()) >= self._slice_ends:
@@ -143,6 +144,8 @@ class Recorder:
             second.redirected += 1
             if exception is None:
                 second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
+        elif is_redirected:
+            second.redirected += 1
         if exception is not None:
             self._count_failure(group, exception, response_time, late_us or 0, at)
         elif response_time is None:  # only a locustfile reports that
