@@ -106,9 +106,7 @@ def _notes(result: ExperimentResult) -> Iterator[Remark]:
     if is_any_metric_worse and not result.decision.worse and result.beside:
         yield Remark("experiment", "note", result.beside, label="also worse")
     for variable in result.possibly_unread_variables:
-        text = unread_variable_text(experiment, variable)
-        short = unread_variable_text(experiment, variable, with_quotes=False)
-        yield Remark("experiment", "note", text, short_cause="" if short == text else short, label="unread variable")
+        yield Remark("experiment", "note", unread_variable_text(experiment, variable), label="unread variable")
     if experiment.retaken:
         yield Remark("experiment", "note", retaken_text(experiment), weight=NoteWeight.OBSERVATION)
 

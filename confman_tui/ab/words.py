@@ -173,13 +173,13 @@ def method_text(experiment: Experiment) -> str:
     return f"each sample: {cluster}, {warmup}, then {measurement}"
 
 
-def unread_variable_text(experiment: Experiment, variable: str, *, with_quotes: bool = True) -> str:
-    """Say that a variable may have had no effect, and quote what the nodes logged about it."""
+def unread_variable_text(experiment: Experiment, variable: str) -> str:
+    """Say that a variable may have had no effect, and quote what the nodes logged about it. The quote is never left
+    out, since a log may name the variable only to reject it."""
     mentions = [mention for mention in experiment.log_mentions if mention.variable == variable]
+    mentions.sort(key=lambda mention: mention.side)
     quoted = "; ".join(f'{mention.side}: "{one_line(mention.line, 240)}"' for mention in mentions)
-    logs = "their logs name it" if quoted else "their logs don't name it, so check its spelling"
-    if quoted and with_quotes:
-        logs += f": {quoted}"
+    logs = f"their logs name it: {quoted}" if quoted else "their logs don't name it, so check its spelling"
     return f"whether the nodes read the variable {one_line(variable, 80)} can't be known; {logs}"
 
 

@@ -2,12 +2,14 @@
 
 import pytest
 
+from confman_tui.ab.json_file import FILE_NAME, read_experiment
 from confman_tui.ab.model import Difference, LogMention, RetakenPair, SideDifferenceKind
 from confman_tui.ab.page import experiment_page
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.core.errors import ExitReason
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.pauses import Disturbance
+from confman_tui.storage.files.formats import write_json
 from tests.support.experiments import drifting_pairs, experiment_of, text_of
 
 CRASH = (ExitReason(4, "a node exited unexpectedly: fatal", "node crashed"),)
@@ -125,10 +127,17 @@ def test_the_answer_is_followed_by_the_numbers_the_notes_and_the_sides():
 def test_a_variable_without_effect_may_not_have_been_read():
     doubt = "whether the nodes read the variable GOGC can't be known; their logs "
     assert doubt + "don't name it" in words_of(result_of(drifting_pairs(8), **GOGC))
-    logged = result_of(drifting_pairs(8), log_mentions=(LogMention("B", "GOGC", "unknown: GOGC"),), **GOGC)
-    assert doubt + 'name it: B: "unknown: GOGC"' in words_of(logged)
-    assert "unknown: GOGC" not in brief_of(logged)
     assert doubt not in words_of(result_of(drifting_pairs(8, 0.5), **GOGC))
+
+
+def test_even_the_brief_result_of_a_saved_experiment_quotes_the_lines_that_reject_a_variable(tmp_path):
+    line = "W | pkg/flags: unrecognized environment variable GOGC"
+    mentions = LogMention("B", "GOGC", f"{line}=50"), LogMention("A", "GOGC", f"{line}=(hidden)")
+    live = result_of(drifting_pairs(8), log_mentions=mentions, **GOGC)
+    write_json(tmp_path / FILE_NAME, live.document())
+    saved = ExperimentResult(read_experiment(tmp_path))
+    for text in (words_of(live), brief_of(live), brief_of(saved)):
+        assert f'their logs name it: A: "{line}=(hidden)"; B: "{line}=50"' in " ".join(text.split())
 
 
 def test_retaken_pairs_are_counted():
