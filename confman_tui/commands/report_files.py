@@ -11,7 +11,7 @@ from __future__ import annotations
 import contextlib
 import os
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
@@ -29,10 +29,19 @@ from confman_tui.hunt.page import hunt_page
 from confman_tui.hunt.result import HuntResult
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import comparison_page
-from confman_tui.presentation.building.saved import command_of, saved_page, suite_page
+from confman_tui.presentation.building.report_pages import (
+    ReportedRun,
+    compared_runs,
+    is_one_suite,
+    suite_report_pages,
+    systems_text,
+    title_of_report,
+    without_earlier_repeats,
+)
+from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.markdown import render_markdown
-from confman_tui.results.command import CommandResult, saved_id_of_part
+from confman_tui.results.command import CommandResult, Part, saved_id_of_part
 from confman_tui.results.comparison.model import RunComparison, Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
@@ -57,18 +66,65 @@ def report_text(
 ) -> str:
     """Render a report on the runs, with a comparison if there are several. ``anyway`` allows comparing runs whose
     settings differ; ``verbose`` adds the diagnostics. Raises ResultsError if a compared run is unreadable."""
-    command, pages = _command_and_pages(store, runs)
-    if len(runs) > 1 and format != JUNIT:
-        overview = comparison_of(runs, anyway=anyway) or _overview_of_suite(runs, command)
-        if overview is not None:
-            pages.insert(0, overview)
-    return render_pages(led_by_verdict(command, pages), format, verbose=verbose)
+    report = _load_report(store, runs, format)
+    if not report.has_suite_overview and format != JUNIT and (comparison := comparison_of(runs, anyway=anyway)):
+        title = title_of_report([comparison], [run.manifest for run in runs])
+        report = _Report(title, report.command, [comparison, *report.pages])
+    return report.render(format, verbose=verbose)
 
 
-def _overview_of_suite(runs: Sequence[StoredRun], command: CommandResult) -> ResultPage | None:
-    """Return the page with a row for each scenario, if all runs are of one suite."""
-    suite_id, *others = {run.manifest.suite for run in runs}
-    return suite_page(suite_id, command) if suite_id and not others and len(command.scenarios) > 1 else None
+@dataclass(frozen=True, slots=True)
+class _Report:
+    title: str
+    command: CommandResult
+    """The root over the runs, which has the verdict."""
+    pages: Sequence[ResultPage]
+    has_suite_overview: bool = False
+    """Whether the first page sums up all others, so that the verdict needs no page of its own."""
+
+    def render(self, format: str, absent: Sequence[Part] = (), *, verbose: bool) -> str:
+        """Render the pages below the verdict. ``absent`` are the command's parts that they don't show."""
+        if self.has_suite_overview:
+            overview, *of_runs = self.pages
+            pages = [*led_by_verdict(self.command, [overview], absent), *of_runs]
+        else:
+            pages = led_by_verdict(self.command, self.pages, absent)
+        return render_pages(pages, format, title=self.title, verbose=verbose)
+
+
+def _load_report(store: RunStore, runs: Sequence[StoredRun], format: str) -> _Report:
+    """Load a page for each run, after an overview if they are a suite. JUnit has only the runs' own test cases."""
+    manifests = [run.manifest for run in runs]
+    if format == JUNIT or not is_one_suite(manifests):
+        command, pages = _command_and_pages(store, runs)
+        pages = [_naming_system(page, manifests) for page in pages]
+        return _Report(title_of_report(pages, manifests), command, pages)
+    loaded = _load_suite(runs)
+    command = command_of([run.data for run in without_earlier_repeats(loaded)])
+    pages = suite_report_pages(loaded)
+    return _Report(title_of_report(pages[:1], manifests), command, pages, has_suite_overview=True)
+
+
+def _naming_system(page: ResultPage, runs: Sequence[Manifest]) -> ResultPage:
+    """Add the system to a page that does not describe a cluster: that of a comparison, an experiment or a hunt."""
+    return page if page.about else replace(page, about=(systems_text(runs),))
+
+
+def _load_run(run: StoredRun) -> ReportedRun:
+    return ReportedRun(run.manifest, load_with_earlier_repeats(run))
+
+
+def _load_suite(runs: Sequence[StoredRun]) -> list[ReportedRun]:
+    """Load the runs in the order in which they ran. A repeat without results gets the previous one beside it, which has
+    the scenario's results so far."""
+    loaded = {run.id: _load_run(run) for run in runs}
+    for run in runs:
+        if loaded[run.id].data.result is None:
+            repeats = RunStore(run.folder.parents[1]).repeats(run)
+            for other in repeats:
+                if other.manifest.repeat == run.manifest.repeat - 1 and other.id not in loaded:
+                    loaded[other.id] = _load_run(other)
+    return sorted(loaded.values(), key=lambda run: run.manifest.started)
 
 
 def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
@@ -82,8 +138,8 @@ def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[Comm
     if hunt is not None:
         hunt_result = HuntResult(hunt)
         return CommandResult((hunt_result,), runs[0].command_findings), [_hunt_page_with_graphs(store, hunt_result)]
-    loaded = [load_with_earlier_repeats(run) for run in runs]
-    return command_of(loaded), [saved_page(data) for data in loaded]
+    loaded = [_load_run(run) for run in runs]
+    return command_of([run.data for run in loaded]), [run.page() for run in loaded]
 
 
 def _hunt_page_with_graphs(store: RunStore, result: HuntResult) -> ResultPage:
@@ -99,7 +155,7 @@ def _hunt_page_with_graphs(store: RunStore, result: HuntResult) -> ResultPage:
     return replace(page, time_graphs=page_of_trial.time_graphs)
 
 
-def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = False) -> str:
+def render_pages(pages: Sequence[ResultPage], format: str, *, title: str = "", verbose: bool = False) -> str:
     if not verbose:
         pages = [page.without_diagnostics() for page in pages]
     # imported here, so that only a report of that format waits for its library
@@ -111,7 +167,7 @@ def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = Fa
         return render_markdown(pages)
     from confman_tui.presentation.html.rendering import render_html
 
-    return render_html(pages)
+    return render_html(pages, title)
 
 
 def _read_if_named_alone(
@@ -145,7 +201,9 @@ def _with_histograms(comparison: RunComparison, runs_folder: Path) -> RunCompari
 
 
 def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[str] = (), format: str = HTML) -> str:
-    return render_pages([comparison_page(comparisons, problems)], format)
+    runs = compared_runs(comparisons)
+    page = _naming_system(comparison_page(comparisons, problems), runs)
+    return render_pages([page], format, title=title_of_report([page], runs))
 
 
 def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
@@ -156,6 +214,8 @@ def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultP
     for run in runs:
         label = run.manifest.label if by_label else ""
         sides.setdefault(label or run.manifest.suite or run.manifest.group or run.id, []).append(run)
+    if len(sides) < 2:
+        return None
     (name, first), *others = sides.items()
     comparisons = []
     problems = []
@@ -169,7 +229,7 @@ def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultP
             compared = [replace(row, step=f"{row.step} ({other_name})".lstrip()) for row in compared]
         comparisons += compared
         problems += left_out
-    return comparison_page(comparisons, problems) if others else None
+    return _naming_system(comparison_page(comparisons, problems), [run.manifest for run in runs])
 
 
 def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, *, verbose: bool = False) -> Path:
@@ -282,8 +342,8 @@ class _CommandReports:
         shown_ids = {run.id for run in runs}
         absent = [part for part in command.parts if saved_id_of_part(part) not in shown_ids]
         try:
-            _, pages = _command_and_pages(self._store, runs)
-            text = render_pages(led_by_verdict(command, pages, absent), format, verbose=self._verbose)
+            report = replace(_load_report(self._store, runs, format), command=command)
+            text = report.render(format, absent, verbose=self._verbose)
             self.written.append(save_report_text(text, self._store, runs, format, path))
         except ConfmanTuiError as error:
             self.command = command.with_finding(unsaved_file_finding(str(error)))

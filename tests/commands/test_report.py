@@ -42,7 +42,8 @@ def report(folder, *words):
 def test_html_goes_into_the_runs_folder(tmp_path):
     run = keep(tmp_path, "2026-11-24T13.30.09-write-10u-small")
     assert report(tmp_path, "2026-11-24") == f"report: {run.folder / 'report.html'}"
-    assert "<title>confman-tui report: write-10u</title>" in (run.folder / "report.html").read_text(encoding="utf-8")
+    page = (run.folder / "report.html").read_text(encoding="utf-8")
+    assert "<title>write-10u on demo Confman · confman-tui report</title>" in page
 
 
 def test_the_others_go_to_stdout_or_where_a_person_says(tmp_path):

@@ -105,11 +105,11 @@ def saved_page(data: RunData) -> ResultPage:
     return replace(
         page,
         sections=tuple(section for section in sections if section.table),
-        caveats=(*caveats_of(data), *page.caveats),
+        caveats=tuple(dict.fromkeys((*caveats_of(data), *page.caveats))),
         id=one_line(data.id, 120),
         label=one_line(data.label, 120),
         about=_about(data),
-        file_problems=_file_problems(data),
+        file_problems=file_problems_of(data),
         time_graphs=time_charts(charts) if charts is not None else None,
         election_gallery=election_gallery(page.elections, names if names.by_url else events.node_names),
         test_cases=tuple(cases),
@@ -127,7 +127,7 @@ def _about(data: RunData) -> tuple[str, ...]:
     return tuple(about)
 
 
-def _file_problems(data: RunData) -> tuple[str, ...]:
+def file_problems_of(data: RunData) -> tuple[str, ...]:
     problems = list(data.problems)
     if not data.complete:
         problems.append("The run was cut off: these are the results saved until then.")

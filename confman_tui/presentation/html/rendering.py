@@ -19,6 +19,7 @@ from markupsafe import Markup
 from confman_tui import __version__
 from confman_tui.presentation.first_line import first_line
 from confman_tui.presentation.graphs.change_bars import BAND_TITLE
+from confman_tui.presentation.graphs.graph import TimeGraphs
 from confman_tui.presentation.html import change_bars
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
 from confman_tui.presentation.html.election_drawing import draw_election, draw_phase_bar, draw_round_bar
@@ -30,32 +31,30 @@ from confman_tui.presentation.tables.terminal import COMMAND
 _ASSET_FOLDER = "page"
 
 
-class RunSection(msgspec.Struct, frozen=True):
-    """One run's section of the HTML page, with its HTML ``anchor`` and its rendered charts."""
+class TimeGroup(msgspec.Struct, frozen=True):
+    """One run's charts with a time axis, which zoom together."""
 
-    anchor: str
-    result: ResultPage
-    time: tuple[SvgChart, ...]
-    """The charts with a time axis, which zoom together."""
+    charts: tuple[SvgChart, ...]
     data: Markup
-    """The values that the page's script shows in the time charts' tooltips, as JSON."""
+    """The values that the page's script shows in the charts' tooltips, as JSON."""
     left: int = LEFT
     width: int = WIDTH
     """The width of the charts' plot area, which begins ``left`` from their left edge. Both are in SVG user units."""
 
 
-def render_html(pages: Sequence[ResultPage]) -> str:
+def render_html(pages: Sequence[ResultPage], title: str = "") -> str:
     style = _read_asset("report.css")
     script = _read_asset("report.js")
     text = (
         _jinja_environment()
         .get_template("report.html.j2")
         .render(
-            title=f"confman-tui report: {' and '.join(dict.fromkeys(page.title for page in pages))}",
+            title=" · ".join(filter(None, (title, "confman-tui report"))),
             policy=_content_security_policy(style, script),
             style=Markup(style),
             script=Markup(script),
-            pages=[_drawn(page, f"run-{number}") for number, page in enumerate(pages, 1)],
+            pages=pages,
+            draw_time_group=_draw_time_group,
             draw=lambda graph: draw_graph(graph, 230 if graph.y.log or graph.y.unit else 140),
             first_line=first_line,
             draw_evidence=evidence_chart,
@@ -108,13 +107,10 @@ def _read_asset(name: str) -> str:
     return resources.files(__package__).joinpath(_ASSET_FOLDER, name).read_text(encoding="utf-8")
 
 
-def _drawn(page: ResultPage, anchor: str) -> RunSection:
-    charts = list[SvgChart]()
-    shown = page.time_graphs
-    if shown is not None:
-        # the lanes name the lines that run through all graphs
-        charts = [draw_swimlanes(shown.lanes), *(draw_graph(graph, height) for graph, height in shown.graphs)]
-    return RunSection(anchor, page, tuple(charts), _script_safe_json(shown and shown.tooltips))
+def _draw_time_group(shown: TimeGraphs) -> TimeGroup:
+    # the lanes name the lines that run through all graphs
+    charts = (draw_swimlanes(shown.lanes), *(draw_graph(graph, height) for graph, height in shown.graphs))
+    return TimeGroup(charts, _script_safe_json(shown.tooltips))
 
 
 def _script_safe_json(value: Any) -> Markup:

@@ -66,6 +66,8 @@ def _joined(blocks: Iterable[str]) -> str:
 
 
 def _is_in_summary(section: Section) -> bool:
+    if section.folded_as:
+        return False
     return bool(section.brief or section.in_details or (section.lead and section.is_lead_brief))
 
 
@@ -99,11 +101,11 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
 def _folded_details(page: ResultPage, max_rows: int) -> str:
     """Render what the summary has left out: the proofs of its remarks, the other remarks, and the other tables."""
     with_proof = [remark for remark in (*page.warnings, *page.main_notes) if remark.has_folded_proof]
-    tables_left_out_for_tiles = [section for section in page.main_sections if section.below_tiles is NO_TABLE]
+    main_left_out = [section for section in page.main_sections if section.folded_as or section.below_tiles is NO_TABLE]
     further = [section for section in page.further_sections if not _is_in_summary(section)]
 
     blocks = [_remarks((*with_proof, *page.lesser_notes, *page.passed_checks), max_rows)]
-    blocks += [_section(section, max_rows) for section in (page.events, *tables_left_out_for_tiles, *further)]
+    blocks += [_section(section, max_rows) for section in (page.events, *main_left_out, *further)]
     if page.caveats:
         blocks.append("\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]))
     details = _joined(blocks)

@@ -11,6 +11,8 @@ from hypothesis import strategies as st
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.page import Section, Table
 from confman_tui.presentation.renderers.markdown import MAX_BYTES, escape_markdown, render_markdown
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
@@ -24,6 +26,18 @@ def test_a_run_in_short(tmp_path):
     for words in ("| Write downtime | ⚠️ **2.34 ± ", "| p99 |", "### Elections", "### Writes, read", "req/s"):
         assert words in text
     assert len(text.encode()) < 10_000
+
+
+TABLE = Table("A folding table", ("name", "value"), [("row", "1")])
+
+
+@pytest.mark.parametrize(
+    "section",
+    [Section(TABLE), Section(TABLE, TABLE), Section.main(TABLE), Section(TABLE, place="wide", in_details=True)],
+)
+def test_reports_have_each_table_that_a_folded_page_leaves_out(section):
+    page = replace(saved_page(RunData("one", result=result())), sections=(replace(section, folded_as="a table"),))
+    assert render_markdown([page]).count(TABLE.title) == render_html([page]).count(TABLE.title) == 1
 
 
 def test_what_is_unfolded_is_short_and_has_every_failure_and_warning():
