@@ -346,6 +346,8 @@ class ResultPage:
     file_problems: tuple[str, ...] = ()
     """What is missing from the page, because the run's files are damaged or incomplete."""
     time_graphs: TimeGraphs | None = None
+    scenario_graphs: tuple[tuple[str, TimeGraphs | None], ...] = ()
+    """In the report on a suite, each scenario's heading and graphs over time; None if no samples were saved."""
     election_gallery: ElectionGallery | None = None
     test_cases: tuple[TestCase, ...] = ()
     properties: tuple[tuple[str, str], ...] = ()
