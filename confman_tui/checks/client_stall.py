@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 
+from confman_tui.core.silence import LONG_STALL_EXCESS_S, MIN_DOWNTIME_S
 from confman_tui.core.text.numbers import counted
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note
 
 CHECK = "client stall"
+_SAME_LENGTH_S = 0.001
 
 
 class ClientStall(NamedTuple):
@@ -22,6 +24,15 @@ class ClientStall(NamedTuple):
 
     def __str__(self) -> str:
         return f"{CHECK} {self.value_text}"
+
+    @property
+    def is_negligible(self) -> bool:
+        """Whether it is only the run's slowest request. People are not told of it; JSON and thresholds have it."""
+        return self.seconds < MIN_DOWNTIME_S and not self.users
+
+    def outlasts(self, downtime_s: float) -> bool:
+        """Return whether it is so much longer that this write downtime does not stand for what clients felt."""
+        return self.seconds > downtime_s + LONG_STALL_EXCESS_S
 
     @property
     def value_text(self) -> str:
@@ -75,6 +86,18 @@ def longest_stall(stalls: Iterable[ClientStall | None]) -> ClientStall | None:
     """Return the maximum, which is a lower bound if any of the stalls is."""
     known = list(filter(None, stalls))
     return max(known)._replace(is_lower_bound=any(stall.is_lower_bound for stall in known)) if known else None
+
+
+def with_users_of_its_election(stall: ClientStall, elections: Iterable[Election]) -> ClientStall:
+    """Return a run's longest stall as its election shows it, if it began with one.
+
+    A run counts the users of all its stalls. If 6 users waited for 7 s after a kill, and 4 others for 1 s later, that
+    is "7 s (10 users)", beside "7 s (6 users)" in the election's view.
+    """
+    for own in filter(None, map(own_stall_of, elections)):
+        if own.users and abs(own.seconds - stall.seconds) < _SAME_LENGTH_S:
+            return stall._replace(users=own.users)
+    return stall
 
 
 def stall_finding(stall: ClientStall) -> Finding:

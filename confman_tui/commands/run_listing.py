@@ -60,6 +60,8 @@ from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progre
 from confman_tui.wording.finding_text import finding_text
 
 P50_COLUMN = "p50 ms"
+STALL_COLUMN = "stall"
+"""It precedes the other numbers, and only if a run's client stall outlasts its write downtime."""
 METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
     "req/s": ("rps", rate),
     P50_COLUMN: ("p50_us", milliseconds),
@@ -173,11 +175,16 @@ def metric_text(run: Manifest, title: str) -> str:
     return f"≥ {formatter(value)}" if is_lower_bound else formatter(value)
 
 
+def leading_stall_text(run: Manifest) -> str:
+    stall = run.leading_stall
+    return "" if stall is None else f"{stall.seconds_text} s"
+
+
 def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
     return RunCells(
         id=one_line(run.id, 200),
         texts=texts,
-        numbers={title: metric_text(run, title) for title in METRIC_COLUMNS},
+        numbers={STALL_COLUMN: leading_stall_text(run)} | {title: metric_text(run, title) for title in METRIC_COLUMNS},
         unremarkable=frozenset(
             title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.metrics, field)
         ),

@@ -44,14 +44,15 @@ def run_table_lines(id_title: str, rows: Sequence[RunCells]) -> list[str]:
 
 
 def _table(id_title: str, rows: Sequence[RunCells], optional: Sequence[str]) -> Table:
-    """Tabulate the runs, without the columns of text that are empty for all of them."""
+    """Tabulate the runs, without the columns that are empty for all of them."""
     text_titles = [title for title in rows[0].texts if any(row.texts[title] for row in rows)]
-    number_titles = list(rows[0].numbers)
+    number_titles = [title for title in rows[0].numbers if any(row.numbers[title] for row in rows)]
     unremarkable = [title for title in number_titles if all(title in row.unremarkable for row in rows)]
     cells = []
     for row in rows:
         texts = [row.texts[title] for title in text_titles]
-        cells.append((row.id, *texts, *row.numbers.values(), row.verdict))
+        numbers = [row.numbers[title] for title in number_titles]
+        cells.append((row.id, *texts, *numbers, row.verdict))
     return Table(
         "",
         (id_title, *text_titles, *number_titles, _VERDICT),

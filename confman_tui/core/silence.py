@@ -83,5 +83,7 @@ LATE_ACK_S = 0.5
 """Writes that resume this soon after the load's end did so with its last requests."""
 STALL_THRESHOLD_S = 1.0
 """Counted from a request's start or, for the writes that an election held up, from when the others resumed."""
+LONG_STALL_EXCESS_S = 1.0
+"""A client stall that outlasts the write downtime by more than this is what clients felt, and so is shown first."""
 MIN_FINAL_OUTAGE_S = 2.0
 """A shorter outage, of the writes or of a node, may be an ordinary election, a slow write or a late poll."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.core.silence import LONG_STALL_EXCESS_S
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
 from confman_tui.elections.events import (
     NO_CONTEXT,
@@ -16,8 +17,6 @@ from confman_tui.elections.events import (
     EventSource,
     StepDownReason,
 )
-
-_LONG_STALL_S = 2.0
 
 
 class ElectionCause(StrEnum):
@@ -139,7 +138,7 @@ class Election:
     @property
     def has_long_stall(self) -> bool:
         """Whether clients waited so much longer than the write downtime that it does not stand for what they felt."""
-        return (self.own_stall_s or 0.0) > (self.without_writes_s or 0.0) + _LONG_STALL_S
+        return (self.own_stall_s or 0.0) > (self.without_writes_s or 0.0) + LONG_STALL_EXCESS_S
 
     @property
     def shown_diagnosis(self) -> ElectionDiagnosis | None:

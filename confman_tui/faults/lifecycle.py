@@ -16,6 +16,7 @@ import msgspec
 from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.logged_errors import ErrorTally
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
 from confman_tui.core.silence import FAULT_SILENCE_S
 from confman_tui.settings.faults.kinds import FaultKind
@@ -136,6 +137,10 @@ class FaultCycle:
     """Whether the node's failure to recover has already been counted in a run's verdict."""
     is_cut_short_in_verdict: bool = False
     """Whether a run's verdict has counted that the fault was cut short."""
+    errors_after_restart: ErrorTally = field(default_factory=ErrorTally)
+    """What the node has logged since it was started again, until its next fault."""
+    quotes_errors: bool = False
+    """Whether those errors say why the node is not back. A demo or launched node has its exit reason for that."""
     is_signalled_pause: bool = False
     """Whether it is a SIGSTOP to a process of the user's, which only that process's state confirms."""
     is_process_stopped: bool = False

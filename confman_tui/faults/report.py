@@ -6,10 +6,13 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from msgspec import structs
+
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text_with_advice
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.elections.election import Election
 from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.statements import (
     DownAgain,
     FaultAfterLoad,
@@ -149,6 +152,16 @@ def _finding_of(
     return finding
 
 
+def with_unproven_recoveries(finding: Finding, recoveries: Sequence[NodeRecovery]) -> Finding:
+    """Return the finding on faults with the count of the nodes that came back, but were not seen to catch up."""
+    counts = next(map(FaultCounts.read, finding.statements), None)
+    unproven = sum(recovery.follows_s is not None and recovery.caught_up_s is None for recovery in recoveries)
+    if counts is None or not unproven:
+        return finding
+    counts = structs.replace(counts, not_caught_up=min(unproven, counts.recovered))
+    return replace(finding, statements=(counts.saved(),))
+
+
 def late_recoveries_finding(cycles: Sequence[FaultCycle], load_ended_at: float) -> Finding | None:
     """Return a note on the nodes that recovered only after the load had ended; None if there is none."""
     statements = tuple(
@@ -195,7 +208,9 @@ def cut_short(cycle: FaultCycle) -> Statement:
 
 def why_not_recovered(cycle: FaultCycle) -> str:
     failure = f"{cycle.undo.kind} failed: {cycle.undo_error}" if cycle.undo and cycle.undo_error else ""
-    return ", ".join(filter(None, (cycle.overdue_reason, failure)))
+    why = ", ".join(filter(None, (cycle.overdue_reason, failure)))
+    errors = cycle.errors_after_restart.summary(inf) if cycle.quotes_errors else None
+    return why if errors is None else f"{why}; it {errors.text}"
 
 
 def left_down(cycle: FaultCycle, advice_for: RecoveryAdvice) -> Statement:

@@ -23,6 +23,8 @@ class FaultCounts(Note, frozen=True):
     requested: int
     confirmed: int
     recovered: int
+    not_caught_up: int = 0
+    """How many of the ``recovered`` nodes followed the leader again, but were not seen to catch up."""
 
 
 class FaultCommandStarted(Note, frozen=True):

@@ -25,18 +25,21 @@ class FirstLine(NamedTuple):
 
 
 def first_line(head: Headline, width: int = MAX_FIRST_LINE_WIDTH) -> FirstLine:
-    """Fill the line with the verdict, the subject and the answers, in this order.
+    """Fill the line with the verdict, the lead, the subject and the answers, in this order.
 
-    Only answers are left out, since the page has them further down. The rest of a verdict or subject that is too long
-    goes below the line."""
+    The lead takes its short form if it would not fit. Only answers are left out, since the page has them further
+    down. The rest of anything else that is too long goes below the line."""
     room = min(width, MAX_FIRST_LINE_WIDTH) - _GLYPH_WIDTH
-    subject = one_line("; ".join(filter(None, (head.subject, head.count_time))), _MAX_CHARACTERS)
-
     verdict, rest_of_verdict = _split_to_fit(one_line(head.badge.text, _MAX_CHARACTERS), room)
+    room -= cell_width(verdict + SEPARATOR)
+
+    lead = ", ".join(number.text for number in head.lead)
+    if cell_width(lead) > room:
+        lead = ", ".join(number.short or number.text for number in head.lead)
+    subject = one_line("; ".join(filter(None, (lead, head.subject, head.count_time))), _MAX_CHARACTERS)
     if rest_of_verdict:
         return FirstLine(verdict, below=SEPARATOR.join(filter(None, (rest_of_verdict, subject))))
 
-    room -= cell_width(verdict + SEPARATOR)
     if cell_width(subject) > room:
         first_clause = _CLAUSE_END.split(subject)[0]
         if cell_width(first_clause) > room:
@@ -46,9 +49,8 @@ def first_line(head: Headline, width: int = MAX_FIRST_LINE_WIDTH) -> FirstLine:
     beside = subject
     for answer in head.answers:
         longer = ", ".join(filter(None, (beside, one_line(answer))))
-        if cell_width(longer) > room:
-            break
-        beside = longer
+        if cell_width(longer) <= room:
+            beside = longer
     return FirstLine(verdict, beside)
 
 

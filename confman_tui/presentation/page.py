@@ -117,6 +117,9 @@ class Headline:
     """How long a given number of requests took. It joins the subject, unless its tile is shown."""
     circumstances: tuple[str, ...] = ()
     """Short phrases that follow the tiles or their facts, such as ``1 election (killed by you)``."""
+    lead: tuple[HeadlineMetric, ...] = ()
+    """The numbers that follow the verdict at once, even above tiles: a long client stall, a drill's median write
+    downtime, or a search's rate."""
 
     def above_tiles(self) -> Headline:
         """Return the headline without what its tiles would repeat."""
@@ -170,6 +173,10 @@ class Remark:
     """Of a note."""
     links_manual: bool = True
     """Whether the advice ends with the command that opens the manual at this kind."""
+    run_id: str = ""
+    """The saved run that shows a warning or failure; empty if there is none."""
+    nodes_left_down: frozenset[str] = frozenset()
+    """Set if the warning says nothing else than that a fault has left these nodes out."""
 
     @property
     def is_failure(self) -> bool:
@@ -393,7 +400,7 @@ class ResultPage:
             left_out.append(f"the proof of {', '.join(dict.fromkeys(proven))}")
         if self.lesser_notes:
             left_out.append(counted(len(self.lesser_notes), "more note"))
-        left_out += [section.folded_as for section in self.sections if section.folded_as]
+        left_out += dict.fromkeys(section.folded_as for section in self.sections if section.folded_as)
         return replace(
             self,
             warnings=tuple(warning.in_short() for warning in self.warnings),
@@ -401,6 +408,13 @@ class ResultPage:
             sections=self._sections_that_stay,
             folded_hint=f"{opened_by} shows {name_list(left_out)}" if left_out and opened_by else "",
         )
+
+    def with_columns_folding(self) -> ResultPage:
+        """Return the page for the details view, where the tables of its two columns fold too."""
+        sections = []
+        for section in self.sections:
+            sections.append(replace(section, folded_as="the other tables") if section.place == "column" else section)
+        return replace(self, sections=tuple(sections))
 
     def with_capacity_key(self, key: str) -> ResultPage:
         """Return the page for the TUI, where a key starts the capacity search."""

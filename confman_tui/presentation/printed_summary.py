@@ -7,13 +7,17 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from confman_tui.presentation.tables.terminal import Terminal
+from confman_tui.settings.command_table import RUNS
+from confman_tui.settings.setting import PROGRAM
 
 if TYPE_CHECKING:
-    from confman_tui.presentation.page import ResultPage, Table
+    from confman_tui.presentation.page import ResultPage, Tone
     from confman_tui.results.model import ScenarioResult
 
 MAX_LINES = 24
 """The height of a terminal, which the default summary of a result without a failure fits."""
+MAX_SESSION_LINES = 36
+"""What a session's summary may take with its failures. The lines on the cleanup and the exit code then make it 40."""
 _LATEST_ROWS = 5
 """The runs of a default suite."""
 
@@ -64,32 +68,68 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
 
 
 def session_text(page: ResultPage, details_in: str, terminal: Terminal, comparison: ResultPage | None = None) -> str:
-    """Render a session's page, cut to fit a screen, and below it the ``comparison`` of its last suite."""
-    brief = page.brief(details_in)
+    """Render a session's page, and below it the ``comparison`` of its last suite.
+
+    Early runs that did not fail give way until it fits a screen. Only if it then exceeds `MAX_SESSION_LINES` do other
+    things go, in this order: the comparison, the notes, the rows of any but the latest runs, the lines below the table,
+    and the ends of long sentences. Each kind of failure and warning keeps its line.
+    """
+    is_pointed_to = any(warning.is_failure and warning.run_id for warning in page.warnings)
+    brief = page.brief("" if is_pointed_to else details_in)
     below = [] if comparison is None else [comparison]
-    spare_lines = MAX_LINES - len(_render([brief, *below], terminal).splitlines())
-    if spare_lines < 0 and brief.sections:
-        (runs,) = brief.sections
-        table = _without_early_rows(runs.table, 1 - spare_lines)  # a line says how many are left out
-        brief = replace(brief, sections=(replace(runs, table=table),))
-    return _render([brief, *below], terminal)
+
+    def excess(shown: ResultPage, max_lines: int) -> int:
+        return len(_render([shown, *below], terminal).splitlines()) - max_lines
+
+    fitted = _without_early_rows(brief, excess(brief, MAX_LINES), ("good", "warn"))
+    if excess(fitted, MAX_SESSION_LINES) > 0:
+        below = []
+    if excess(fitted, MAX_SESSION_LINES) > 0:
+        brief = replace(brief, notes=(), folded_hint="")
+        fitted = _without_early_rows(brief, excess(brief, MAX_SESSION_LINES), ("good", "warn", "bad"))
+    for shortened in (_without_lines_below_table, _with_short_sentences):
+        if excess(fitted, MAX_SESSION_LINES) > 0:
+            fitted = shortened(fitted)
+    return _render([fitted, *below], terminal)
 
 
-def _without_early_rows(table: Table, count: int) -> Table:
-    """Leave out up to ``count`` rows, those that passed first, but none that failed and none of the last suite's."""
-    early_tones = table.tones[:-_LATEST_ROWS]
-    passed = [index for index, tone in enumerate(early_tones) if tone == "good"]
-    with_warnings = [index for index, tone in enumerate(early_tones) if tone == "warn"]
-    left_out = set([*passed, *with_warnings][:count])
+def _without_early_rows(page: ResultPage, excess_lines: int, tones: Sequence[Tone]) -> ResultPage:
+    """Save these lines by leaving out rows of these tones, in this order, but none of the last suite's."""
+    if excess_lines <= 0 or not page.sections:
+        return page
+    (runs,) = page.sections
+    table = runs.table
+    candidates = []
+    for tone in tones:
+        candidates += [index for index, own in enumerate(table.tones[:-_LATEST_ROWS]) if own == tone]
+    left_out = set(candidates[: excess_lines + 1])  # a line says how many are left out
     if len(left_out) < 2:  # no line would be saved
-        return table
+        return page
     kept = [index for index in range(len(table.rows)) if index not in left_out]
-    return replace(
+    table = replace(
         table,
         rows=[table.rows[index] for index in kept],
         tones=[table.tones[index] for index in kept],
-        notes=[f"{len(left_out)} earlier runs are not shown", *table.notes],
+        left_out=len(left_out),
+        rest_in=f"`{PROGRAM} {RUNS}`",
     )
+    return replace(page, sections=(replace(runs, table=table),))
+
+
+def _without_lines_below_table(page: ResultPage) -> ResultPage:
+    sections = (replace(section, table=replace(section.table, notes=())) for section in page.sections)
+    return replace(page, sections=tuple(sections))
+
+
+def _with_short_sentences(page: ResultPage) -> ResultPage:
+    """Call each failure and warning of a run only by its kind, and drop the advice on warnings."""
+    warnings = []
+    for warning in page.warnings:
+        if warning.where:
+            advice = warning.advice if warning.is_failure else ""
+            warning = replace(warning, cause=warning.kind, check="", advice=advice)
+        warnings.append(warning)
+    return replace(page, warnings=tuple(warnings))
 
 
 def _render(pages: Sequence[ResultPage], terminal: Terminal | None) -> str:

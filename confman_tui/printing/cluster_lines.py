@@ -22,7 +22,7 @@ from confman_tui.results.timeline.incident_text import (
     election_text,
     recovery_impact_text,
     recovery_steps_text,
-    stalled_writes_text,
+    where_writes_stalled_text,
 )
 from confman_tui.results.timeline.run_timeline import shown_elected_at
 from confman_tui.session.events import (
@@ -78,16 +78,22 @@ def election_progress_line(
         case ElectionMeasured(election) if election.origin in logged_election_starts and _had_no_effect(election):
             return None
         case ElectionMeasured(election, stall_ended=True):
-            level = Level.WARNING if election.stalled_users else Level.INFO
-            return EventLine(now, "…", str(stall_around(election)), Topic.CLUSTER, level)
+            return _stall_line(election, now)
         case ElectionMeasured(election, freed=True):
-            return EventLine(now, "…", stalled_writes_text(election, names), Topic.CLUSTER, Level.WARNING)
+            return EventLine(now, "…", where_writes_stalled_text(election, names), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
             return later_finding_line(election, names, now)
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election
     return EventLine(shown_elected_at(one), "◔", election_text(one, names), Topic.CLUSTER, election_log_level(one))
+
+
+def _stall_line(election: Election, now: float) -> EventLine | None:
+    stall = stall_around(election)
+    if stall is None or stall.is_negligible:
+        return None
+    return EventLine(now, "…", str(stall), Topic.CLUSTER, Level.WARNING if stall.users else Level.INFO)
 
 
 def election_log_level(election: Election) -> Level:

@@ -181,3 +181,11 @@ class NodeTime(msgspec.Struct, frozen=True):
     down_s: float = 0.0
     not_ready_s: float = 0.0
     behind_s: float = 0.0
+
+
+class StuckNode(msgspec.Struct, frozen=True):
+    """A node that responded at the end of a run, but did not apply the log or serve."""
+
+    node: str
+    state: str
+    """What follows its name, such as ``was not applying the log``."""

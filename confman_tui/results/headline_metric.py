@@ -11,6 +11,8 @@ class HeadlineTopic(IntEnum):
 
     STOPPED = 0
     """That a search, series or drill did not reach its end."""
+    LONG_STALL = auto()
+    """A client stall that outlasts the write downtime."""
     LINEARIZABILITY = auto()
     CAPACITY = auto()
     LOST_WRITES = auto()
@@ -22,6 +24,7 @@ class HeadlineTopic(IntEnum):
     DOWNTIME = auto()
     ELECTIONS = auto()
     OTHER = auto()
+    RUN_COUNT = auto()
 
 
 class HeadlineMetric(NamedTuple):

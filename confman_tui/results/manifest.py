@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.core.errors import Bottleneck, ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.metrics import lower_bounds_in, values_in
@@ -110,6 +111,14 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     """The short forms of all reasons, most severe first."""
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
     """The case, if ``generator-bound`` is among the reasons."""
+
+    @property
+    def stall(self) -> ClientStall | None:
+        """The stall without its users, which the manifest lacks; None if it is negligible and no request failed."""
+        if self.client_stall_s is None:
+            return None
+        stall = ClientStall(self.client_stall_s, 0, "client_stall_s" in self.lower_bounds)
+        return None if stall.is_negligible and not self.failed else stall
 
     def label(self, value: str) -> str:
         """Return the display label of this verdict's state or of one of its reasons."""
@@ -237,6 +246,14 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def shown_name(self) -> str:
         return shown_run_name(self.scenario, self.users or 0, self.rate) or self.kind
+
+    @property
+    def leading_stall(self) -> ClientStall | None:
+        """The client stall if it is the run's worst number, by the rule of `results.shown_stall.leading_stall`."""
+        stall = self.metrics.stall
+        if stall is None or self.objective:
+            return None
+        return stall if stall.outlasts(self.metrics.longest_without_writes_s or 0.0) else None
 
     @property
     def has_measured_window(self) -> bool:

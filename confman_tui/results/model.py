@@ -16,6 +16,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.logged_errors import NodeErrors
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
@@ -33,7 +34,7 @@ from confman_tui.measurement.generator_use import GeneratorUse
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity
-from confman_tui.results.disruptions import NodeTime, Outage, RunFault
+from confman_tui.results.disruptions import NodeTime, Outage, RunFault, StuckNode
 from confman_tui.results.snapshots import RunSnapshots
 from confman_tui.settings.options.run_parameters import UsedParameters
 from confman_tui.settings.repeat_needs import RepeatNeed
@@ -342,6 +343,13 @@ class ScenarioResult(UsedParameters):
     """The role of the node that got all reads, in a run without an election."""
     snapshots: RunSnapshots | None = None
     """Those of the last repeat; None if no log showed any."""
+    stall_period_s: tuple[float, float] | None = None
+    """From when until when users waited in the last repeat's longest stall, in seconds into the run; None if nobody
+    waited for a second."""
+    stuck_nodes: tuple[StuckNode, ...] | None = None
+    """Those at the end of the last repeat; None in results of 0.11.0 or earlier."""
+    logged_errors: tuple[NodeErrors, ...] = ()
+    """Of the last repeat. After a fault, only those of nodes that were restarted."""
 
     @property
     def machine(self) -> CpuUse | None:

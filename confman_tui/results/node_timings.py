@@ -33,7 +33,7 @@ def node_timings_of(result: ScenarioResult) -> NodeTimings:
         return median_timings([node_timings_of(part) for part in result.parts])
     if not result.outcome.writes_ok:
         return {}
-    activities = [metrics.activity for metrics in _undisturbed_nodes(result)]
+    activities = [metrics.activity for metrics in undisturbed_nodes(result)]
     applying_s = max(_applying_shares(result).values(), default=0.0) * _load_s(result)
     timings = {
         "apply_ms": 1000 * applying_s / _acknowledged_writes(result),
@@ -75,7 +75,7 @@ def timing_text(ms: float) -> str:
     return three_digits(ms) if ms >= 0.1 else f"{ms:.3f}"
 
 
-def _undisturbed_nodes(result: ScenarioResult) -> list[NodeMetrics]:
+def undisturbed_nodes(result: ScenarioResult) -> list[NodeMetrics]:
     """Leave out the targets of faults: a paused node times its pause, and a restarted one applies its log again."""
     targets = {fault.node for fault in result.faults if not fault.not_done}
     return [metrics for metrics in result.node_metrics if metrics.node not in targets and not metrics.activity.restarts]
@@ -86,7 +86,7 @@ def _applying_shares(result: ScenarioResult) -> dict[str, float]:
     began = result.outcome.first_request_at(result.warmup_s)
     min_scraped_s = _MIN_SCRAPED_SHARE * _load_s(result)
     shares = {}
-    for metrics in _undisturbed_nodes(result):
+    for metrics in undisturbed_nodes(result):
         activity = metrics.activity
         scraped_s = min(activity.until, result.outcome.ended) - max(activity.since, began)
         if min_scraped_s > 0 and scraped_s >= min_scraped_s:

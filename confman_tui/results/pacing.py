@@ -8,13 +8,16 @@ from statistics import fmean
 from confman_tui.core.text.numbers import name_list
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.slow_nodes import slow_nodes
 from confman_tui.results.statistics.curve import achieved_rate
 from confman_tui.results.statistics.repeats import median_of
+from confman_tui.results.tree import runs_in
 from confman_tui.settings.scenarios import DRILL_LOAD, DRILL_NAME, builtin_names, by_name
 
 THINK_TIME = "think time"
 FIXED_RATE = "the fixed rate"
 _MIN_SHARE_OF_TIME_THINKING = 0.5
+_MAX_STALLED_SHARE = 0.1
 _MIN_MEASURED_THINK_S = 0.005
 """A shorter pause between requests may be the generator's own work."""
 
@@ -31,8 +34,19 @@ def pace_text(results: Sequence[ScenarioResult], labels: Sequence[str]) -> str:
     return "; ".join(f"{pacer} caps req/s in {name_list(paced)}" for pacer, paced in labels_by_pacer.items())
 
 
+def _was_held_up(run: ScenarioResult) -> bool:
+    """Return whether the cluster has cost throughput too: a slow node did, or users were stalled for long."""
+    if any(slow.p50 is not None for slow in slow_nodes(run)):
+        return True
+    if run.stall is None or not run.stall.users:
+        return False
+    stalled_s = max(run.stall.seconds, sum(outage.seconds for outage in run.outages))
+    return stalled_s > _MAX_STALLED_SHARE * run.outcome.measured_s
+
+
 def pacer_of(result: ScenarioResult) -> str:
-    """Return `FIXED_RATE` if the run kept its rate, `THINK_TIME` if its users mostly thought, and else nothing."""
+    """Return `FIXED_RATE` if the run kept its rate, `THINK_TIME` if its users mostly thought and were not held
+    up, and else nothing."""
     rps = median_of(result, "rps")
     if not rps or result.generator_bound is not None:
         return ""
@@ -43,7 +57,7 @@ def pacer_of(result: ScenarioResult) -> str:
         return ""
     seconds_per_request = result.mean_users / rps
     is_paced = _think_time_s(result, seconds_per_request) >= _MIN_SHARE_OF_TIME_THINKING * seconds_per_request
-    return THINK_TIME if is_paced else ""
+    return THINK_TIME if is_paced and not any(map(_was_held_up, runs_in(result))) else ""
 
 
 def _think_time_s(result: ScenarioResult, seconds_per_request: float) -> float:

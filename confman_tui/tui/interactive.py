@@ -207,7 +207,8 @@ def _finish(outcomes: Sequence[StageOutcome]) -> int:
     names = {url: name for outcome in outcomes for url, name in outcome.names.by_url.items()}
     with suppress(OSError):  # the terminal has closed
         print_results(outcomes)
-        print_exit_reasons(verdict, NodeNames(names))
+        has_summary = all(outcome.has_summary for outcome in outcomes if outcome.verdict.failures)
+        print_exit_reasons(verdict, NodeNames(names), has_summary=has_summary)
         sys.stderr.flush()
     if any(outcome.is_abandoned for outcome in outcomes):
         exit_now(verdict.exit_code)

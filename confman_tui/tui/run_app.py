@@ -11,7 +11,7 @@ from typing import TypeGuard
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core import errors, signals
 from confman_tui.core.machine.local_limits import exit_reason_of
-from confman_tui.core.streams import print_last_line, try_print
+from confman_tui.core.streams import is_same_as_stdout, print_last_line, try_print
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.results.command import CommandResult
@@ -45,11 +45,10 @@ def run_session(
         app.shutdown_problems.append(session.failure_notice)
     result = session.conclude([*app.findings(), *_findings_on_the_session(app, session, has_ended=has_ended)])
     verdict = result.verdict
-    earlier_runs = sum(outcome.run_count for outcome in earlier)
     has_answer = result.parts or any(reason.finding != INTERRUPTION for reason in verdict.reasons)
 
     def print_result() -> None:
-        print_summary(app, result, session.watch_outcome, earlier_runs)
+        print_summary(app, result, session.watch_outcome)
         print_command_result()
         _print_how_the_session_ended(app, session, has_ended=has_ended)
         if not has_ended:
@@ -63,7 +62,7 @@ def run_session(
         app.state.names,
         ends_program=app.quit_without_waiting or app.has_failed or _ends_program(verdict, app),
         is_abandoned=not has_ended,
-        run_count=len(result.results),
+        has_summary=bool(result.results) and not app.state.command,
     )
 
 
@@ -162,15 +161,13 @@ def run_and_report(app: ConfmanApp) -> None:
             sys.stderr.write("confman-tui: the dashboard has failed; stopping, checking and cleaning up\n")
 
 
-def print_summary(
-    app: ConfmanApp, result: CommandResult, watch_outcome: WatchOutcome | None = None, earlier_runs: int = 0
-) -> None:
+def print_summary(app: ConfmanApp, result: CommandResult, watch_outcome: WatchOutcome | None = None) -> None:
     """Print the result of a session that has ended, and what went wrong in ending it. ``watch_outcome`` is that of
     a watch that was closed in order."""
     summarized = CommandResult()
     if app.state.command:
         app.shutdown_problems.clear()  # the command prints them, and its result
-    elif summary := app.summary(result, watch_outcome, earlier_runs):
+    elif summary := app.summary(result, watch_outcome):
         try_print(summary)
         summarized = result
     if message := app.exit_message(summarized, has_verdict=watch_outcome is not None):
@@ -179,6 +176,7 @@ def print_summary(
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")
 
 
-def print_exit_reasons(verdict: Verdict, names: NodeNames = NO_NAMES) -> None:
-    for line in exit_code_lines(verdict, names):
+def print_exit_reasons(verdict: Verdict, names: NodeNames = NO_NAMES, *, has_summary: bool = False) -> None:
+    """With ``has_summary``, the failures' sentences were printed, and are repeated only to another stream."""
+    for line in exit_code_lines(verdict, names, below_summary=has_summary and is_same_as_stdout(sys.stderr)):
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")

@@ -22,7 +22,7 @@ from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import Advice, AdviceContext, Wording, in_brackets, look_at, nodes_text
 
 _HOW_READS_WAIT = "whether a read waits until its node has applied every acknowledged write, also on a new leader"
-_STRICTER_READS = "use linearizable reads"
+_STRICTER_READS = "if clients need current values, change how the nodes serve reads"
 
 
 class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
@@ -30,6 +30,7 @@ class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
     too_many = advice.unless("there were too many", "run for less time, so that all reads can be checked")
     stale = Advice(Reason.STALE_READS, _STRICTER_READS)
     not_linearizable = Advice(label_of(Reason.NOT_LINEARIZABLE), _STRICTER_READS)
+    by_choice = stale.unless("--consistency allows them", "leave out --consistency, for linearizable reads")
     promised = not_linearizable.unless("the system promises that they are", look_at(_HOW_READS_WAIT))
     promise_unknown = not_linearizable.unless(
         "only a plug-in knows the promise", f"if the store promises linearizable reads, check {_HOW_READS_WAIT}"
@@ -68,6 +69,8 @@ class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
             return replace(self.promised, label=advice.label)
         if verdict.promised is None:
             return replace(self.promise_unknown, label=advice.label)
+        if any("--consistency" in run.reproduce for run in context.runs):
+            return replace(self.by_choice, label=advice.label)
         return advice
 
 

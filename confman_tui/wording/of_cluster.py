@@ -268,7 +268,7 @@ class RecoveryBetweenRunsWording(NoteWording[RecoveryBetweenRuns]):
     label = "between runs"
 
     def sentence(self, found: RecoveryBetweenRuns, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} recovered after {found.seconds:.2f} s"
+        return f"{nodes_text(found, names)} was back after {found.seconds:.2f} s"
 
 
 class MoreIncidentsWording(NoteWording[MoreIncidents]):

@@ -48,8 +48,12 @@ class FaultCountsWording(NoteWording[FaultCounts]):
     label = "fault"
 
     def sentence(self, found: FaultCounts, names: NodeNames) -> str:
-        recovered = f", {found.recovered} recovered" if found.recovered else ""
-        return f"{found.confirmed} of {found.requested} took effect{recovered}"
+        parts = [f"{found.confirmed} of {found.requested} took effect"]
+        if found.recovered > found.not_caught_up:
+            parts.append(f"{found.recovered - found.not_caught_up} recovered")
+        if found.not_caught_up:
+            parts.append(f"{found.not_caught_up} back but not seen to catch up")
+        return ", ".join(parts)
 
 
 class FaultCommandStartedWording(NoteWording[FaultCommandStarted]):
@@ -227,7 +231,7 @@ class RecoveredAfterLoadWording(NoteWording[RecoveredAfterLoad]):
 
     def sentence(self, found: RecoveredAfterLoad, names: NodeNames) -> str:
         when = f"{found.after_load_s:.1f} s after the load had ended"
-        return f"{nodes_text(found, names)} recovered after {found.seconds:.1f} s, {when}"
+        return f"{nodes_text(found, names)} was back after {found.seconds:.1f} s, {when}"
 
 
 class RecoveryNotObservedWording(Wording[RecoveryNotObserved]):

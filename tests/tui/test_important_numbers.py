@@ -7,10 +7,10 @@ import pytest
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind, NodeState
 from confman_tui.measurement.sample import UNKNOWN_NODE, NodeSample
+from confman_tui.results.slow_nodes import is_outlier
 from confman_tui.session import events
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.state.outliers import is_outlier
 from tests.support import screen_story as story
 from tests.support.screen import open_screen
 

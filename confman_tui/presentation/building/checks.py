@@ -100,14 +100,25 @@ def durability_text(
     if not v.conclusive:
         return ""
     if from_nodes and not with_lost_count:
-        return "; ".join([*_read_back_problems(v, names), f"read back{from_nodes}"])
+        problems = list(_read_back_problems(v, names))
+        # A note has no counts, so that the runs of a suite share it.
+        what = "" if problems else f" {_what_was_read_back(v, results)}"
+        return "; ".join([*problems, f"read back{what}{from_nodes}"])
     of_load, _ = split_acknowledged(v, results)
-    # the page of a result has the other writes in a table
     checked = counted(of_load, "acknowledged write") if of_load and results else acknowledged_text(v, results)
     counts = f"0 lost of {checked}"
     if from_nodes:
         counts += f", read back{from_nodes}"
     return "; ".join([*_read_back_problems(v, names), counts])
+
+
+def _what_was_read_back(v: Verification, results: Sequence[ScenarioResult]) -> str:
+    """Return the load's acknowledged writes, as the run counts them, and each other kind. Rejected and indeterminate
+    writes are left out: their counts include retries and the probe's, and so are not the run's failed requests."""
+    written = acknowledged_text(v, results)
+    if v.checked < v.acknowledged:  # a sample, or overwrites that share a key
+        return f"{counted(v.checked, 'key')} of {written}"
+    return written
 
 
 def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:

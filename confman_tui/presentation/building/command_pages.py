@@ -9,8 +9,8 @@ from itertools import groupby
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
-from confman_tui.presentation.building.headline import badge_of, was_stopped
-from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.building.headline import badge_of, stall_lead, was_stopped
+from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of, without_past_absences
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
 from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, TestCase
 from confman_tui.results.command import CommandResult, Part
@@ -59,7 +59,8 @@ def led_by_verdict(
         return list(pages)
     verdict = command.verdict
     blamed = (reason.part for reason in verdict.failures if reason.word == verdict.main_reason)
-    badge = badge_of(verdict, where=", ".join(dict.fromkeys(filter(None, blamed))))
+    lead = stall_lead(command.results)
+    badge = badge_of(verdict, where=", ".join(dict.fromkeys(filter(None, blamed))), lead=lead)
     if not (command.parts or verdict.reasons):
         badge = Badge("·", "no run", "plain")
     subject = f"all {counted(len(command.parts), 'result')}" if len(command.parts) > 1 else ""
@@ -69,7 +70,7 @@ def led_by_verdict(
         phrases = (HeadlineMetric(HeadlineTopic.STOPPED, subject),)
     first = ResultPage(
         "Verdict",
-        Headline(badge, subject, phrases=phrases),
+        Headline(badge, subject, phrases=phrases, lead=lead),
         **remark_fields(remarks),
         test_cases=cases,
         properties=verdict_properties(verdict),
@@ -91,7 +92,7 @@ def _with_own_findings(
         page = replace(page, head=replace(head, badge=badge_of(verdict, head.tiles)))
     return replace(
         page,
-        **remark_fields([*remarks, *page.remarks]),
+        **remark_fields([*remarks, *without_past_absences(page.remarks, remarks)]),
         test_cases=(*page.test_cases, *cases),
         properties=tuple((dict(page.properties) | dict(verdict_properties(verdict))).items()),
     )

@@ -3,7 +3,7 @@
 A headline offers the same result in several lengths, and each renderer takes what it has room for:
 
 - the *badge*: the verdict, with its glyph and main reason;
-- the *subject* or the *answers*: what follows the badge in a page's first line;
+- the *lead*, and then the *subject* or the *answers*: what follows the badge in a page's first line;
 - the *tiles*: the main numbers. In a summary without tiles, a tile is stated as a *fact* unless the table has it;
 - the *phrases*: all of that in words, each with a topic that says how soon a narrow line drops it;
 - the *circumstances*: what else belongs beside the numbers, such as the elections.
@@ -16,6 +16,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from statistics import median
 
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
@@ -33,7 +34,9 @@ from confman_tui.presentation.building.tiles import (
     p50_text,
     speed_tiles,
 )
+from confman_tui.presentation.first_line import SEPARATOR
 from confman_tui.presentation.page import MAX_FIRST_LINE_WIDTH, Badge, Headline, Tile, Tone
+from confman_tui.results import lower_bounds
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.disturbances import load_changes
@@ -41,8 +44,10 @@ from confman_tui.results.findings import AnyResult, findings_of, first_non_linea
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdState
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.series_text import series_headline_metrics
-from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
+from confman_tui.results.shown_stall import leading_stall
+from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.thresholds.text import current_value_text, metric_text
 from confman_tui.results.tree import runs_in
@@ -63,8 +68,9 @@ _CLIENT_IMPACT = (Topic.DOWNTIME, Topic.CLIENT_STALL)
 _FAULT_SOURCE_TEXTS = {"you": "by you", "drill": "by the drill", "schedule": "as scheduled"}
 
 
-def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> Badge:
-    """Return the verdict as it is shown; ``where`` names the runs that its main reason comes from."""
+def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "", lead: Sequence[Phrase] = ()) -> Badge:
+    """Return the verdict as it is shown. ``where`` names the runs that its main reason comes from, if that leaves room
+    for the ``lead``."""
     is_stopped = verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
     glyph = STOPPED_GLYPH if is_stopped else _GLYPH_BY_STATE[verdict.state]
     badge = Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], verdict.main_label)
@@ -75,7 +81,25 @@ def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> B
         badge = replace(badge, short_text="passed (warnings)")
     with_runs = replace(badge, reason=" in ".join(filter(None, (verdict.main_label, where))))
     # the failures below the first line name their runs too
-    return with_runs if len(f"{glyph} {with_runs.text}") < MAX_FIRST_LINE_WIDTH else badge
+    line = SEPARATOR.join([f"{glyph} {with_runs.text}", *(number.text for number in lead)])
+    return with_runs if len(line) < MAX_FIRST_LINE_WIDTH else badge
+
+
+def stall_lead(results: Sequence[AnyResult]) -> tuple[Phrase, ...]:
+    """Return the client stall as a headline's lead, if it is the worst number of these results."""
+    stall = leading_stall(results)
+    if stall is None:
+        return ()
+    return (Phrase(Topic.LONG_STALL, f"client stall {stall.seconds_text} s", f"stall {stall.seconds_text} s"),)
+
+
+def _stall_first(phrases: Sequence[Phrase], tiles: Sequence[Tile], lead: Sequence[Phrase]) -> tuple[Phrase, ...]:
+    """Move the phrase of the stall's tile to the front, if the stall is the ``lead``."""
+    if not lead:
+        return tuple(phrases)
+    of_stall = [tile.phrase for tile in tiles if tile.phrase and tile.phrase.topic is Topic.CLIENT_STALL]
+    others = [phrase for phrase in phrases if all(phrase.text != moved.text for moved in of_stall)]
+    return (*(phrase._replace(topic=Topic.LONG_STALL) for phrase in of_stall), *others)
 
 
 def headline_of(result: AnyResult) -> Headline:
@@ -94,6 +118,7 @@ def scenarios_headline(
         verdict = CommandResult(tuple(results), tuple(outside)).verdict
     speed = speed_tiles(results)
     impact = impact_tiles(results)
+    lead = stall_lead(results)
     elections = list(_election_phrases(results))
     circumstances = [*_repeat_phrases(results), *_changed_load_phrases(results), *elections]
 
@@ -109,25 +134,28 @@ def scenarios_headline(
         badge = badge_of(verdict, impact)
         counts = list(_operation_counts(results[0]))
         measured = [*_phrases_of(time_tiles), *_phrases_of(speed), *counts]
-        answers = _impact_answers(impact)
-        if not (subject or count_time or answers):
+        answers = _impact_answers(impact, lead)
+        if not (lead or subject or count_time or answers):
             answers = [_load_text(results[0])]  # scripts tell a plain pass by "passed:", so something must follow
     else:
         labels = labels or [result.name for result in results]
-        badge = badge_of(verdict, impact, _blamed_text(verdict, results, labels))
+        badge = badge_of(verdict, impact, _blamed_text(verdict, results, labels), lead)
         counts = []
         times = time_texts(labels, results)
-        measured = [Phrase(Topic.OTHER, _count_text(results)), *_phrases_of(speed)]
-        answers = [_count_text(results), *(_impact_answers(impact) or suite_answers(speed))]
+        measured = [Phrase(Topic.RUN_COUNT, _count_text(results)), *_phrases_of(speed)]
+        answers = _impact_answers(impact, lead) or suite_answers(speed)
+        answers.insert(len(answers) if lead else 0, _count_text(results))
 
+    phrases = [*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)]
     return Headline(
         badge,
         subject,
         tiles=(*time_tiles, *map(_not_a_fact, speed), *_with_failures_in_table(impact)),
-        phrases=(*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)),
+        phrases=_stall_first(phrases, impact, lead),
         answers=tuple(answers),
         count_time=count_time,
         circumstances=(*times, *_texts_of([*elections, *counts])),
+        lead=lead,
     )
 
 
@@ -204,13 +232,18 @@ def suite_answers(speed: Sequence[Tile]) -> list[str]:
     return [f"p50 of {', '.join(texts)}"] if texts else []
 
 
-def _impact_answers(impact: Sequence[Tile]) -> list[str]:
-    """Return how clients were affected and whether writes were lost; nothing if they were not affected."""
+def _impact_answers(impact: Sequence[Tile], lead: Sequence[Phrase]) -> list[str]:
+    """Return how clients were affected, apart from the ``lead``, and whether writes were lost; nothing if clients were
+    not affected."""
     if not _affected_clients(impact):
         return []
     downtime, stall, _, lost = impact
-    worst = downtime if downtime.phrase and downtime.tone != "good" else stall
-    return [tile.phrase.short or tile.phrase.text for tile in (worst, lost) if tile.phrase]
+    shown = [lost]
+    if downtime.phrase and downtime.tone != "good":
+        shown.insert(0, downtime)
+    elif not lead:
+        shown.insert(0, stall)
+    return [tile.phrase.short or tile.phrase.text for tile in shown if tile.phrase]
 
 
 def _texts_of(phrases: Iterable[Phrase]) -> list[str]:
@@ -227,13 +260,44 @@ def _drill_headline(drill: DrillResult) -> Headline:
         *impact, throughput, latency = tiles
         speed = ", ".join(filter(None, _speed_texts([throughput, latency], drill.load)))
         tiles = [*impact, replace(throughput, fact=speed), _not_a_fact(latency)]
+    of_stall = stall_lead([drill])
     head = Headline(
         badge_of(verdict, tiles),
-        subject_of(verdict, progress.text),
+        subject_of(verdict, ""),
         tuple(tiles),
-        (progress, *phrases, *_failed_checks(verdict, [drill])),
+        _stall_first([progress, *phrases, *_failed_checks(verdict, [drill])], tiles, of_stall),
+        lead=(*of_stall, *_downtime_of_rounds(drill)),
     )
+    are_all_checked = bool(drill.rounds) and len(downtimes(drill.rounds)) == drill.rounds[0].total
+    if not are_all_checked:
+        head = replace(head, subject=subject_of(verdict, progress.text))
+    elif drill.is_rolling_restart:
+        head = replace(head, circumstances=(progress.text,))
+    else:
+        head = replace(head, answers=(progress.text,))  # the table of the rounds shows as much
     return _led_by_stop(head, drill)
+
+
+def _downtime_of_rounds(drill: DrillResult) -> Iterator[Phrase]:
+    """Yield the median write downtime of the checked rounds or, for a rolling restart, their total. Without any in the
+    rounds, that is said only if the load met none outside them either."""
+    downtimes_s = downtimes(drill.rounds)
+    if not downtimes_s:
+        return
+    if not any(downtimes_s):
+        tile, *_ = drill_tiles(drill)
+        if tile.phrase is not None:
+            yield tile.phrase
+        return
+    if drill.is_rolling_restart:
+        statistic = "total "
+        seconds = sum(downtimes_s)
+    else:
+        statistic = "median " if len(downtimes_s) > 1 else ""
+        seconds = median(downtimes_s)
+    is_lower_bound = any(map(lower_bounds.of_downtime, runs_in(drill)))
+    length = format_number(duration(seconds, unfinished=is_lower_bound))
+    yield Phrase(Topic.DOWNTIME, f"{statistic}write downtime {length}", f"{statistic}downtime {length}")
 
 
 def series_headline(series: RunSeries) -> Headline:
@@ -245,13 +309,15 @@ def series_headline(series: RunSeries) -> Headline:
     # a sweep has a slope for each scenario, which are too long for the first line
     slopes = [metric for metric in shape if metric.topic is Topic.P99]
     findings = [metric for metric in shape if metric not in slopes]
+    lead = stall_lead([series])
     head = Headline(
         badge_of(verdict),
         subject_of(verdict, "; ".join(_texts_of(findings))),
         tuple(tiles),
-        (*shape, *_phrases_of(tiles), *_failed_checks(verdict, [series])),
+        _stall_first([*shape, *_phrases_of(tiles), *_failed_checks(verdict, [series])], tiles, lead),
         answers=() if findings else (series.title,),
         circumstances=tuple(_texts_of(slopes)),
+        lead=lead,
     )
     return _led_by_stop(head, series)
 
@@ -260,24 +326,28 @@ def _capacity_headline(series: RunSeries, capacity: Capacity) -> Headline:
     verdict = verdict_of(series)
     rate = capacity_tile(capacity)
     lost = lost_tile(merge_verifications(result.verification for result in series.results), series.results)
-    if all(trial.outcome is TrialOutcome.VOID for trial in capacity.trials):
-        found = "no rate was measured"
-    elif capacity.rps is None:
-        found = "no rate was sustained"
-    elif capacity.is_unreliable:
-        found = f"{rate.value} (unreliable)"  # short enough to follow the verdict, which then has a long reason
-    elif capacity.confirmed:
-        found = f"sustains {rate.value}"
-    else:
-        found = f"sustains {rate.value} (not confirmed)"
     search = f"{series.title} at {capacity.objective}, {counted(len(capacity.trials), 'trial')}"
     return Headline(
         badge_of(verdict),
-        subject_of(verdict, found),
+        subject_of(verdict, ""),
         (_not_a_fact(rate), lost),
         (*_phrases_of([rate, lost]), *_failed_checks(verdict, [series])),
         circumstances=(search,),
+        lead=(_sustained_rate(capacity, rate.value),),
     )
+
+
+def _sustained_rate(capacity: Capacity, rate: str) -> Phrase:
+    if all(trial.outcome is TrialOutcome.VOID for trial in capacity.trials):
+        return Phrase(Topic.CAPACITY, "no rate was measured")
+    if capacity.rps is None:
+        return Phrase(Topic.CAPACITY, "no rate was sustained")
+    if capacity.is_unreliable:
+        return Phrase(Topic.CAPACITY, f"{rate} (unreliable)")
+    if capacity.confirmed:
+        return Phrase(Topic.CAPACITY, f"sustains {rate}", rate)
+    # after a comma, the line can break and still have the rate
+    return Phrase(Topic.CAPACITY, f"sustains {rate} (not confirmed)", f"{rate}, not confirmed")
 
 
 def was_stopped(result: AnyResult) -> bool:
@@ -297,8 +367,11 @@ def _led_by_stop(head: Headline, result: DrillResult | RunSeries) -> Headline:
         text = f"stopped after {len(result.points)} of {counted(len(result.wanted), 'step')}"
     else:
         text = "search stopped"
-    subject = "; ".join(filter(None, (text, head.subject)))
-    return replace(head, subject=subject, phrases=(Phrase(Topic.STOPPED, text, "stopped"), *head.phrases))
+    stop = Phrase(Topic.STOPPED, text, "stopped")
+    head = replace(head, phrases=(stop, *head.phrases))
+    if head.lead:
+        return replace(head, lead=(stop, *head.lead))
+    return replace(head, subject="; ".join(filter(None, (text, head.subject))))
 
 
 def _phrases_of(tiles: Sequence[Tile]) -> list[Phrase]:

@@ -26,9 +26,16 @@ from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.report import FAULTS_CHECK_NAME
+from confman_tui.faults.statements import FaultNotUndone
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import evidence_beside_example, expected_reads_text, shown_finding
+from confman_tui.presentation.building.node_remarks import (
+    STUCK_NODE_ADVICE,
+    logged_error_texts,
+    stuck_node_notes,
+    stuck_node_texts,
+)
 from confman_tui.presentation.page import CAPACITY_ADVICE, NO_TABLE, STATUS_MARKS, NoteWeight, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
@@ -38,6 +45,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.pacing import THINK_TIME, pace_text
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import VerdictReason, finding_label, label_of
+from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
 from confman_tui.wording.base import in_brackets
 from confman_tui.wording.check_prefix import with_check_prefix
 from confman_tui.wording.finding_text import short_finding_text
@@ -45,6 +53,7 @@ from confman_tui.wording.finding_text import short_finding_text
 _BRIEF_EVIDENCE_LINES = 2
 _BRIEF_TRACEBACK_LINES = 33
 _MAX_PLACES_WIDTH = 24
+_MAX_REDIRECTED_SHARE = 0.1
 _PACED_WRITE_SCENARIOS = ("write-1u", "write-10u")
 _OBSERVING_CHECKS = (DOWNTIME, FAULTS_CHECK_NAME)
 """Their notes add to what the page shows. Those of any other check may limit what its pass is worth."""
@@ -244,12 +253,40 @@ def _reason_remark(
     if reason.repeats:
         places.append(f"run {name_list(map(str, reason.repeats))}")
     labels = [label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences]
-    remark = replace(remark, where=", ".join(places), consequences=_distinct(labels))
+    remark = replace(remark, where=", ".join(places), consequences=_distinct(labels), run_id=reason.run_id)
 
-    if status != "warning":
+    if status == "warning":
+        short_cause = expected_reads_text(finding) or _short_cause(finding, status, context.names)
+        remark = replace(remark, short_cause=short_cause, label=_warning_label(finding, context.names))
+        remark = replace(remark, nodes_left_down=_nodes_left_down(finding))
+    if len(runs) == 1:
+        remark = _with_state_of_its_nodes(remark, finding, runs[0], context.names)
+    return remark
+
+
+def _with_state_of_its_nodes(remark: Remark, finding: Finding, run: ScenarioResult, names: NodeNames) -> Remark:
+    """Add that a node of the finding was stuck, which makes other advice premature, and the errors that it logged."""
+    states = stuck_node_texts(finding, run, names)
+    seen = [*states, *logged_error_texts(finding, run, names)]
+    if not seen:
         return remark
-    short_cause = expected_reads_text(finding) or _short_cause(finding, status, context.names)
-    return replace(remark, short_cause=short_cause, label=_warning_label(finding, context.names))
+    return replace(
+        remark,
+        cause="; ".join([remark.cause, *seen]),
+        short_cause=remark.short_cause and "; ".join([remark.short_cause, *seen]),
+        advice=STUCK_NODE_ADVICE if states else remark.advice,
+    )
+
+
+def _nodes_left_down(finding: Finding) -> frozenset[str]:
+    says_only_that = all(statement.kind == FaultNotUndone.kind for statement in finding.statements)
+    return frozenset(finding.nodes if says_only_that else ())
+
+
+def without_past_absences(of_runs: Iterable[Remark], of_command: Sequence[Remark]) -> list[Remark]:
+    """Leave out that a run ended with a node down, if the command says that it is down still, and how to start it."""
+    still_down = frozenset[str]().union(*(remark.nodes_left_down for remark in of_command))
+    return [remark for remark in of_runs if not (remark.nodes_left_down and remark.nodes_left_down <= still_down)]
 
 
 def _short_cause(finding: Finding, status: Status, names: NodeNames) -> str:
@@ -272,6 +309,8 @@ def _warning_label(finding: Finding, names: NodeNames) -> str:
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
     yield from changed_load_remarks(run)
+    yield from stuck_node_notes(run, names)
+    yield from redirect_remarks(run)
     qualifiers = {
         "stopped early": run.note if run.caveat else "",
         "latency": result_notes.slower_failures_note(run),
@@ -304,6 +343,16 @@ def _pace_advice(run: ScenarioResult) -> str:
     if run.count is not None and run.rate is None and run.catalogue_name in _PACED_WRITE_SCENARIOS:
         return f"`--scenario write-stress-10u --users {run.users}` has none"
     return CAPACITY_ADVICE
+
+
+def redirect_remarks(run: ScenarioResult) -> Iterator[Remark]:
+    """Yield a note if many requests of a locustfile were redirected, as those are that are meant for the leader."""
+    outcome = run.outcome
+    if outcome.named and outcome.redirected > _MAX_REDIRECTED_SHARE * outcome.requests:
+        text = f"{outcome.redirected:,} of {outcome.requests:,} requests were redirected"
+        takes_reads = run.catalogue_name != DRILL_NAME and run.reads is not ReadRouting.LEADER
+        advice = "--reads leader sends the locustfile's users to the leader" if takes_reads else ""
+        yield Remark("redirected", "note", f"{text} in the last run" if run.parts else text, advice)
 
 
 def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:

@@ -24,6 +24,7 @@ from confman_tui.presentation.building.election_sections import (
     rounds_section,
 )
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
+from confman_tui.presentation.building.node_remarks import logged_errors_notes, slow_node_notes
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
     node_timing_remarks,
@@ -33,10 +34,10 @@ from confman_tui.presentation.building.remarks import (
     remarks_of,
     run_notes,
 )
-from confman_tui.presentation.building.tiles import impact_tiles, split_acknowledged
+from confman_tui.presentation.building.tiles import impact_tiles
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
-from confman_tui.presentation.page import NO_TABLE, NoteWeight, Remark, ResultPage, Section, Table
+from confman_tui.presentation.page import NoteWeight, Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
 from confman_tui.presentation.tables.node_work import node_timings_note, snapshots_table
 from confman_tui.presentation.tables.reply_table import result_failures_table
@@ -120,7 +121,7 @@ def _suite_page(results: Sequence[ScenarioResult], labels: Sequence[str]) -> Res
         *map(_spread_section, results),
         _thresholds_section(thresholds),
         *_reply_sections(labelled, names),
-        Section(_verification_table(results, names)),
+        Section(_wrong_keys_table(results, names)),
     ]
     _, _, failed, _ = impact_tiles(results)
     totals = [] if failed.phrase is None else [f"in all: {failed.phrase.text}"]
@@ -193,7 +194,7 @@ def _drill_sections(drill: DrillResult, names: NodeNames) -> list[Section]:
         _thresholds_section([("", threshold) for threshold in thresholds]),
     ]
     if load is None:
-        return [*sections, Section(run_tables.verification_table(measured.verification, names))]
+        return [*sections, Section(run_tables.wrong_keys_table(measured.verification, names))]
     sections.append(_elections_outside_rounds(load, drill, names))
     return sections + _run_sections(replace(load, verification=measured.verification), names)
 
@@ -228,7 +229,7 @@ def series_page(series: RunSeries) -> ResultPage:
     sections = [
         *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
         _thresholds_section(thresholds),
-        Section(_verification_table(series.results, names)),
+        Section(_wrong_keys_table(series.results, names)),
         elections_section([election for _, election in elections], names),
         *_reply_sections(steps, names),
     ]
@@ -369,16 +370,8 @@ def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool
     return remarks
 
 
-def _verification_table(results: Sequence[ScenarioResult], names: NodeNames) -> Table:
-    """Tabulate the durability check, with the acknowledged writes split as on the tile."""
-    if len(results) == 1:
-        verification = results[0].verification
-    else:
-        verification = merge_verifications(result.verification for result in results)
-    if verification is None:
-        return NO_TABLE
-    _, beside_load = split_acknowledged(verification, results)
-    return run_tables.verification_table(verification, names, beside_load.get("warm-up", 0))
+def _wrong_keys_table(results: Sequence[ScenarioResult], names: NodeNames) -> Table:
+    return run_tables.wrong_keys_table(merge_verifications(result.verification for result in results), names)
 
 
 def _passed_checks(results: Sequence[ScenarioResult], names: NodeNames) -> list[Remark]:
@@ -396,8 +389,10 @@ def _shared_fields(
     """Return the fields that every page on these runs has. ``labels`` are what its remarks call the runs."""
     system_notes = [Remark("caveat", "note", text, label="this system") for text in result_notes.system_remarks(runs)]
     protocols = result_notes.etcd_protocol_notes(runs)
+    names = names_of(runs)
+    node_notes = [*slow_node_notes(runs, labels, names), *logged_errors_notes(runs, names)]
     return {
-        **remark_fields([*remarks, *system_notes], labels),
+        **remark_fields([*node_notes, *remarks, *system_notes], labels),
         "sections": tuple(section for section in sections if section.table),
         "elections": tuple(chain.from_iterable(run.elections for run in runs)),
         "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),
@@ -453,7 +448,7 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
         run_tables.run_overview_table(result),
         run_tables.warmup_comparison_table(result),
         run_tables.repeats_table(result),
-        _verification_table([result], names),
+        _wrong_keys_table([result], names),
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),
         run_tables.node_times_table(result, names),

@@ -6,72 +6,68 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
+from pathlib import Path
 from typing import NamedTuple
 
-from confman_tui.checks.client_stall import own_stall_of
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import UNKNOWN_TEXT, counted, milliseconds, rate
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, counted, milliseconds, rate
 from confman_tui.elections.election import Election
 from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
+from confman_tui.presentation.building.advice import command_line
 from confman_tui.presentation.building.election_sections import leader_change_notes
-from confman_tui.presentation.building.headline import badge_of, subject_of, suite_answers, was_stopped
+from confman_tui.presentation.building.headline import badge_of, stall_lead, subject_of, suite_answers, was_stopped
+from confman_tui.presentation.building.node_remarks import logged_errors_notes, slow_node_notes, stuck_node_notes
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
     busy_applying_remarks,
     changed_load_remarks,
     of_run,
     pace_remarks,
+    redirect_remarks,
     remark_fields,
     remarks_of,
+    without_past_absences,
 )
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
 from confman_tui.presentation.building.tiles import drill_tiles, impact_tiles, speed_tiles
-from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, Table, Tile
+from confman_tui.presentation.page import NO_TABLE, Evidence, Headline, Remark, ResultPage, Section, Status, Table, Tile
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED
+from confman_tui.results.shown_stall import leading_stall
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
-from confman_tui.results.timeline.incident_text import stalled_writes_text
-from confman_tui.results.timeline.incidents import time_in_run_text
+from confman_tui.results.timeline.incidents import first_request_at
+from confman_tui.results.timeline.run_timeline import shown_elected_at
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of, reasons_of_part
+from confman_tui.settings.command_table import RUNS
+from confman_tui.settings.options.results import DEFAULT_OUTPUT_DIR
 from confman_tui.wording.finding_text import read_statement, statement_text
 from confman_tui.wording.of_cluster import short_election_text
 
-_HEADING = ("run", "#", "req/s", "p50 ms", "p99 ms", "failed", "write downtime", "lost")
-_MAX_NAMED_RUNS = 3
+_HEADING = ("run", "began", "stall", "req/s", "p50 ms", "p99 ms", "failed", "write downtime", "lost")
 _NO_SPEED = (UNKNOWN_TEXT, UNKNOWN_TEXT, UNKNOWN_TEXT)
 
 
-class _NumberedPart(NamedTuple):
-    number: str
-    """Such as ``#3``."""
+class _SessionPart(NamedTuple):
+    began: str
+    """The time of day, as the dashboard and the run history show it."""
     result: AnyResult
     page: ResultPage
 
 
-def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
-    """Build the page, whose numbers go on from the ``earlier_runs`` of the same program."""
+def session_page(command: CommandResult, output_dir: Path = Path(DEFAULT_OUTPUT_DIR)) -> ResultPage:
+    """Build the page. It leaves examples, and the commands that repeat a run, to ``runs show``."""
     names = NodeNames({**names_of(command.runs).by_url, **command.node_names})
-    parts = [
-        _NumberedPart(f"#{number}", result, _page_of(result))
-        for number, result in enumerate(command.results, earlier_runs + 1)
-    ]
+    parts = [_SessionPart(_start_time_text(result), result, _page_of(result)) for result in command.results]
     pages = [part.page for part in parts]
     leader_changes = _leader_changes(parts)
-    notes = [
-        *_longest_stall_notes(leader_changes, names),
-        _causes_text(command.runs),
-        *leader_change_notes(leader_changes, names),
-        *_between_runs(command, names),
-    ]
+    notes = [_causes_text(command.runs), *leader_change_notes(leader_changes, names), *_between_runs(command, names)]
     return ResultPage(
         "session",
         _headline(command, parts, len(leader_changes)),
-        **remark_fields(_remarks(command, parts, names), [part.number for part in parts]),
-        repeat_commands=_each_once(page.repeat_commands for page in pages),
-        repeat_notes=_each_once(page.repeat_notes for page in pages),
+        **remark_fields(_remarks(command, parts, names, output_dir), [part.began for part in parts]),
         sections=(Section.main(_runs_table(parts, notes)),),
         brief_caveats=_each_once(page.brief_caveats for page in pages),
         footer=_each_once(page.footer for page in pages),
@@ -82,9 +78,16 @@ def _each_once(groups: Iterable[Iterable[str]]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(chain.from_iterable(groups)))
 
 
-def _headline(command: CommandResult, parts: Sequence[_NumberedPart], election_count: int) -> Headline:
+def _start_time_text(result: AnyResult) -> str:
+    runs = runs_in(result)
+    return clock_time(first_request_at(runs[0])) if runs else UNKNOWN_TEXT
+
+
+def _headline(command: CommandResult, parts: Sequence[_SessionPart], election_count: int) -> Headline:
     verdict = command.verdict
-    head = Headline(badge_of(verdict, where=_blamed_runs_text(command, parts)), subject_of(verdict, ""))
+    lead = stall_lead(command.results)
+    badge = badge_of(verdict, where=_blamed_runs_text(command, parts), lead=lead)
+    head = Headline(badge, subject_of(verdict, ""), lead=lead)
     runs = counted(len(parts), "run")
     elections = _leader_changes_text(command, election_count)
     if election_count or not _is_one_suite(command):
@@ -101,62 +104,80 @@ def _is_one_suite(command: CommandResult) -> bool:
     return len({result.catalogue_name for result in command.scenarios}) == len(command.results) > 1
 
 
-def _runs_table(parts: Sequence[_NumberedPart], notes: Sequence[str]) -> Table:
+def _runs_table(parts: Sequence[_SessionPart], notes: Sequence[str]) -> Table:
+    """Tabulate the runs. As in the run history, a stall is there only if it outlasts the write downtime."""
     rows = []
-    for number, result, page in parts:
-        rows.append((_name_of(result, page), f"{number} {page.head.badge.glyph}", *_cells_of(result)))
+    stalls = [leading_stall([part.result]) for part in parts]
+    for (began, result, page), stall in zip(parts, stalls, strict=True):
+        stall_text = "" if stall is None else f"{stall.seconds_text} s"
+        rows.append((_name_of(result, page), f"{began} {page.head.badge.glyph}", stall_text, *_cells_of(result)))
     tones = [part.page.head.badge.tone for part in parts]
-    return Table("", _HEADING, rows, notes, tones=tones, optional_columns=("failed",))
+    table = Table("", _HEADING, rows, notes, tones=tones, optional_columns=("failed", "p99 ms"))
+    return table if any(stalls) else table.without_column("stall")
 
 
-def _remarks(command: CommandResult, parts: Sequence[_NumberedPart], names: NodeNames) -> Iterator[Remark]:
-    for number, result, page in parts:
-        yield from of_run(number, page.warnings)
-        if isinstance(result, ScenarioResult):
-            yield from of_run(number, [*changed_load_remarks(result), *busy_applying_remarks(result, names)])
-    if len(command.scenarios) > 1:  # the note on a single run does not name it
-        # By name, not by number: the rows of early runs may be left out.
-        yield from pace_remarks(command.scenarios, [run.shown_name for run in command.scenarios])
+def _remarks(command: CommandResult, parts: Sequence[_SessionPart], names: NodeNames, output_dir: Path) -> list[Remark]:
+    of_command: list[Remark] = []
     for finding in command.findings_outside_parts:
         if finding.check != between_runs.CHECK:
-            yield from remarks_of(reasons_of([finding]), [finding], RemarkContext(names, command.runs))
+            of_command += remarks_of(reasons_of([finding]), [finding], RemarkContext(names, command.runs))
+
+    of_runs = [*slow_node_notes(command.scenarios, _names_of_scenarios(command), names)]
+    of_runs += logged_errors_notes(command.runs, names)
+    failures_by_kind: dict[tuple[str, Status], list[tuple[str, Remark]]] = {}
+    for began, result, page in parts:
+        for remark in page.warnings:
+            if remark.is_failure:
+                failures_by_kind.setdefault((remark.kind, remark.status), []).append((began, remark))
+            else:
+                of_runs += of_run(began, [remark])
+        if isinstance(result, ScenarioResult):
+            notes = [*changed_load_remarks(result), *stuck_node_notes(result, names), *redirect_remarks(result)]
+            of_runs += of_run(began, [*notes, *busy_applying_remarks(result, names)])
+    if len(command.scenarios) > 1:  # the note on a single run does not name it
+        of_runs += pace_remarks(command.scenarios, _names_of_scenarios(command))
+    failures = [_one_of_its_kind(occurrences, output_dir) for occurrences in failures_by_kind.values()]
+    return [*failures, *without_past_absences(of_runs, of_command), *of_command]
 
 
-def _leader_changes(parts: Sequence[_NumberedPart]) -> list[tuple[str, Election]]:
-    """Return each election that changed the leader, with its run's number and its time in that run."""
+def _names_of_scenarios(command: CommandResult) -> list[str]:
+    """A note calls runs by name, and not by time: the rows of early runs may be left out."""
+    return [run.shown_name for run in command.scenarios]
+
+
+def _one_of_its_kind(occurrences: Sequence[tuple[str, Remark]], output_dir: Path) -> Remark:
+    """Return the first of the (start time, failure) pairs of one kind, with the command that shows its run."""
+    began, first = occurrences[0]
+    other_runs = len({other for other, _ in occurrences}) - 1
+    where = f"{began} and {counted(other_runs, 'later run')}" if other_runs else began
+    failure = replace(first, where=where, evidence=Evidence(), example=NO_TABLE, consequences=())
+    if not first.run_id:
+        return failure
+    show = command_line(RUNS, "show", first.run_id, output_dir=output_dir)
+    return replace(failure, advice=f"`{show}`", links_manual=False)
+
+
+def _leader_changes(parts: Sequence[_SessionPart]) -> list[tuple[str, Election]]:
+    """Return each election that changed the leader, with the time of day at which it did."""
     changes = []
-    for number, result, _ in parts:
+    for _, result, _ in parts:
         # a scenario has the elections of all its repeats
         runs = [result] if isinstance(result, ScenarioResult) else runs_in(result)
         for run in runs:
             for election in run.elections:
                 if not election.leader_stayed:
-                    changes.append((f"{number}, {time_in_run_text(run, election.origin, mark='at ')}", election))
+                    changes.append((clock_time(shown_elected_at(election)), election))
     return changes
 
 
-def _longest_stall_notes(leader_changes: Sequence[tuple[str, Election]], names: NodeNames) -> list[str]:
-    """Give the longest client stall of those that the table's write downtime would understate."""
-    with_long_stall = [(when, election) for when, election in leader_changes if election.has_long_stall]
-    if not with_long_stall:
-        return []
-    when, election = max(with_long_stall, key=lambda change: change[1].own_stall_s or 0.0)
-    note = f"{when}: {own_stall_of(election)}"
-    if len(with_long_stall) > 1:
-        note += f", the longest of {len(with_long_stall)}"
-    if election.stuck_writes:
-        note += f"; {stalled_writes_text(election, names)}"
-    return [note]
-
-
-def _blamed_runs_text(command: CommandResult, parts: Sequence[_NumberedPart]) -> str:
-    """Name the runs that have the verdict's main reason, or count them if they are many."""
+def _blamed_runs_text(command: CommandResult, parts: Sequence[_SessionPart]) -> str:
+    """Count the runs that have the verdict's main reason."""
     main_reason = command.verdict.main_reason
-    numbers = []
+    blamed = 0
     for part in parts:
         if any(reason.word == main_reason for reason in reasons_of_part(command, part.result, "")):
-            numbers.append(part.number)
-    return ", ".join(numbers) if len(numbers) <= _MAX_NAMED_RUNS else counted(len(numbers), "run")
+            blamed += 1
+    return counted(blamed, "run") if blamed else ""
 
 
 def _leader_changes_text(command: CommandResult, count: int) -> str:

@@ -17,7 +17,7 @@ from dataclasses import replace
 from itertools import chain
 from statistics import median
 
-from confman_tui.checks.client_stall import ClientStall, longest_stall
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.cluster.downtime.write_window import DowntimeKind
@@ -32,8 +32,10 @@ from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, do
 from confman_tui.results.findings import findings_of
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
+from confman_tui.results.leader_snapshots import leader_snapshots, snapshot_during_outage, snapshot_during_stall
 from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
+from confman_tui.results.shown_stall import shown_stall
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.suite_latency import SuiteLatency, latencies_of_results
@@ -102,13 +104,9 @@ def capacity_tile(found: Capacity) -> Tile:
 def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
     """Return write downtime, client stall, failed requests and lost writes over all ``results`` and their repeats."""
     runs = list(chain.from_iterable(map(repetitions_of, results)))
-    if outages := _outages_of(results):
-        downtime = _outages_tile(outages, is_lower_bound=any(map(lower_bounds.of_downtime, results)))
-    else:
-        downtime = _no_outage_tile(results)
     return [
-        downtime,
-        _stall_tile(longest_stall(result.stall for result in results)),
+        _outages_tile(results) if _outages_of(results) else _no_outage_tile(results),
+        _stall_tile(shown_stall(results), results),
         _failed_tile(sum(run.failures for run in runs), sum(run.requests for run in runs)),
         lost_tile(merge_verifications(result.verification for result in results), results),
     ]
@@ -124,7 +122,7 @@ def drill_tiles(drill: DrillResult) -> list[Tile]:
     counts = drill.load_totals
     return [
         _drill_downtime_tile(drill, _outages_of(loads)),
-        _stall_tile(drill.stall),
+        _stall_tile(shown_stall([drill]), loads),
         _failed_tile(counts.failures, counts.requests),
         lost_tile(drill.measured.verification, loads),
         *speed_tiles(loads),
@@ -141,8 +139,10 @@ def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase 
     return Tile("Write downtime", "write downtime", number, tone, (detail,), phrase)
 
 
-def _outages_tile(outages: Sequence[Outage], *, is_lower_bound: bool) -> Tile:
+def _outages_tile(results: Sequence[ScenarioResult]) -> Tile:
     """Show the longest outage. The phrase counts events, whereas the tile's detail counts single outages."""
+    outages = _outages_of(results)
+    is_lower_bound = any(map(lower_bounds.of_downtime, results))
     longest = max(outages, key=lambda outage: outage.seconds)
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=is_lower_bound)
     event_count = len(downtime_events(outages))
@@ -150,7 +150,9 @@ def _outages_tile(outages: Sequence[Outage], *, is_lower_bound: bool) -> Tile:
     remarks = [f"longest of {event_count}"] if event_count > 1 else []
     # the longest outage's cause, if one was found that is not a fault, an election or mere overload
     diagnosed_cause = cause_in_place_of_advice(outages)
-    remarks += filter(None, [diagnosed_cause or _unusual_reason_text(longest)])
+    snapshot = snapshot_during_outage(longest, leader_snapshots(results))
+    during = "" if snapshot is None else snapshot.during_text
+    remarks += filter(None, [diagnosed_cause or during or _unusual_reason_text(longest)])
     text = f"{format_number(number)} write downtime{in_brackets('; '.join(remarks))}"
     short = f"{format_number(number, with_margin=False)} write downtime"
     if event_count > 1:
@@ -202,7 +204,7 @@ def _drill_downtime_tile(drill: DrillResult, outages: Sequence[Outage]) -> Tile:
     shown = _total_of(round_downtimes) if drill.is_rolling_restart else max(round_downtimes, default=NO_DOWNTIME)
     unfinished = any(map(lower_bounds.of_downtime, runs_in(drill)))
     if any(outage.seconds - outage.uncertainty_s > shown.seconds + shown.margin for outage in outages):
-        return replace(_outages_tile(outages, is_lower_bound=unfinished), tone=tone)
+        return replace(_outages_tile(runs_in(drill)), tone=tone)
     if shown.seconds:
         return _rounds_tile(drill, round_downtimes, duration(shown.seconds, shown.margin, unfinished=unfinished), tone)
     were_all_rounds_checked = 0 < len(round_downtimes) == len(drill.rounds)
@@ -233,15 +235,21 @@ def _rounds_tile(drill: DrillResult, downtimes: Sequence[MeasuredDowntime], numb
     return _downtime_tile(number, tone, detail, Phrase(Topic.DOWNTIME, text, short))
 
 
-def _stall_tile(stall: ClientStall | None) -> Tile:
+def _stall_tile(stall: ClientStall | None, results: Sequence[ScenarioResult]) -> Tile:
     if stall is None:
         return Tile("Client stall", "client stall", NOT_MEASURED)
+    if stall.is_negligible:
+        return Tile("Client stall", "client stall", duration(0.0), "good")
     number = duration(stall.seconds, unfinished=stall.is_lower_bound)
     text = f"client stall {format_number(number)}"
     if not stall.users:
         return Tile("Client stall", "client stall", number, "good", (), Phrase(Topic.CLIENT_STALL, text, text))
     users = counted(stall.users, "user")
-    phrase = Phrase.with_detail(Topic.CLIENT_STALL, text, f" ({users})")
+    remarks = [users]
+    for run in chain.from_iterable(map(runs_in, results)):
+        if run.outcome.client_stall_s == stall.seconds and (snapshot := snapshot_during_stall(run)) is not None:
+            remarks.append(snapshot.during_text)
+    phrase = Phrase.with_detail(Topic.CLIENT_STALL, text, in_brackets(", ".join(remarks)))
     return Tile("Client stall", "client stall", number, "warn", (users,), phrase)
 
 
@@ -304,9 +312,16 @@ def _has_anything_to_report(verification: Verification) -> bool:
 def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
     """Return the number of the measured load's acknowledged writes, and the counts of the other writes by kind."""
     in_warmup = sum(map(_warmup_writes, results))
-    beside_load = {"probe": v.by_probe, "warm-up": in_warmup, "seeded": v.seeded}
+    beside_load = {"probe": v.by_probe, "warm-up": in_warmup, "seeded": _seeded_keys(v, results)}
     of_load = v.acknowledged - v.by_probe - in_warmup
     return of_load, {kind: count for kind, count in beside_load.items() if count}
+
+
+def _seeded_keys(v: Verification, results: Sequence[ScenarioResult]) -> int:
+    """Count the seeded keys once, although several runs have read the same ones back, which ``v`` adds up."""
+    runs = chain.from_iterable(map(runs_in, results))
+    most_in_one_run = max((run.verification.seeded for run in runs if run.verification), default=v.seeded)
+    return max(most_in_one_run, v.lost_seeded)
 
 
 def _warmup_writes(result: ScenarioResult) -> int:
@@ -329,4 +344,6 @@ def acknowledged_text(v: Verification, results: Sequence[ScenarioResult]) -> str
     of_load, counts = split_acknowledged(v, results)
     if of_load or not counts:
         counts = {"acknowledged": of_load, **counts}
-    return name_list(counted(count, f"{kind} write") for kind, count in counts.items())
+    return name_list(
+        counted(count, "seeded key" if kind == "seeded" else f"{kind} write") for kind, count in counts.items()
+    )

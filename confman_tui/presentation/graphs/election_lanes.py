@@ -95,10 +95,12 @@ class ElectionLane:
     node: str | None
     """None for the lane of writes."""
     spans: tuple[LaneSpan, ...]
-    """These cover the picture's time range, in order and without gaps."""
+    """In order and without gaps. Those of a node end with the election's events, even if a stall goes on."""
     marks: tuple[LaneMark, ...] = ()
 
 
+_MIN_STALL_AFTER_WRITE_S = 0.5
+"""A user whose request has failed needs up to this long for its back-off and its retry."""
 _StateChange = tuple[float, LaneState]
 _FAULT_KINDS = {kind.value: kind for kind in FaultKind}
 _ROLE_AFTER = {
@@ -154,12 +156,20 @@ def writes_lane(election: Election, start_s: float, end_s: float) -> ElectionLan
 
 
 def _from_first_write(election: Election, first_write_s: float) -> list[tuple[float, LaneState]]:
-    """The first write may be the probe's, while the users still wait. Their stall began with the write downtime."""
-    if not election.has_long_stall:
+    ended_s = stall_end_s(election)
+    if ended_s is None:
         return [(first_write_s, LaneState.WRITES)]
-    remaining_s = (election.own_stall_s or 0.0) - (election.without_writes_s or first_write_s)
     after_stall = LaneState.UNKNOWN if election.stall_unfinished else LaneState.WRITES
-    return [(first_write_s, LaneState.STALL), (first_write_s + remaining_s, after_stall)]
+    return [(first_write_s, LaneState.STALL), (ended_s, after_stall)]
+
+
+def stall_end_s(election: Election) -> float | None:
+    """Return when the election's client stall ended; None unless that was clearly after the first write. That write may
+    be the probe's, while the users still wait. Their stall began with the write downtime."""
+    if election.first_write_s is None or not election.stalled_users:
+        return None
+    remaining_s = (election.own_stall_s or 0.0) - (election.without_writes_s or election.first_write_s)
+    return election.first_write_s + remaining_s if remaining_s > _MIN_STALL_AFTER_WRITE_S else None
 
 
 def with_present_state(

@@ -29,6 +29,7 @@ from confman_tui.presentation.graphs.election_lanes import (
     LaneState,
     MarkSymbol,
     node_lane,
+    stall_end_s,
     writes_lane,
 )
 from confman_tui.presentation.graphs.election_rows import ElectionRow as ElectionRow
@@ -98,22 +99,25 @@ def election_picture(
     """Return the picture of election ``number`` (from 1) of ``count``. ``now`` (epoch seconds) marks an ongoing one."""
     elapsed_s = None if now is None else max(0.0, now - election.origin)
     shown = with_shown_events(election)
-    start_s, end_s = _time_range(shown, elapsed_s)
+    start_s, events_end_s = _time_range(shown, elapsed_s)
+    end_s = max(events_end_s, (1 + _MARGIN_SHARE) * (stall_end_s(election) or 0.0))
     rows = election_rows(shown, name_of)
-    lanes = [node_lane(shown, node, name_of(node), start_s, end_s) for node in _nodes(election)]
+    lanes = [node_lane(shown, node, name_of(node), start_s, events_end_s) for node in _nodes(election)]
     lanes = [_with_marks_pointing_at(rows, lane, shown) for lane in lanes]
+    costs = [_cost_text(election, elapsed_s), _stall_text(election)]
+    if election.has_long_stall:
+        costs.reverse()
     title_parts: tuple[str, ...] = (
         f"{'Leader stall' if is_only_stall(election) else 'Election'} {number:,} of {count:,}",
         _leaders_text(election, name_of, is_ongoing=now is not None),
         _terms_text(election),
-        _cost_text(election, elapsed_s),
-        _stall_text(election),
+        *costs,
     )
     if election.is_restart:
         title_parts = (title_parts[0], "restart", _leader_after_restart_text(election, name_of))
     explanation = explanation_without_times(election, name_of) or election_cause_text(election, name_of)
     if election.has_long_stall and election.stuck_writes:
-        explanation = f"{stalled_writes_text(election, name_of)}. {explanation}"
+        explanation = f"{_stalled_writes_sentence(election, name_of)} {explanation}"
     lines = () if election.diagnosis is None else election.diagnosis.unusual_lines
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
@@ -202,6 +206,11 @@ def _stall_text(election: Election) -> str:
     return "" if is_usual else str(stall)
 
 
+def _stalled_writes_sentence(election: Election, name_of: NodeNames) -> str:
+    text = stalled_writes_text(election, name_of)
+    return f"{text[0].upper()}{text[1:]}."
+
+
 def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
     diagnosis = election.diagnosis
     if (
@@ -213,7 +222,7 @@ def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
     if election.has_others_stall and election.stalled_users:
         yield "Users were stalled meanwhile, but their longest stall did not begin with this election."
     elif election.stuck_writes and not _stall_text(election):
-        yield f"{stalled_writes_text(election, name_of)}."
+        yield _stalled_writes_sentence(election, name_of)
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:

@@ -16,13 +16,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.silence import MIN_DOWNTIME_S
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
 from confman_tui.elections.record.times import times_of
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.presentation.tables.election_text import term_change_text
+from confman_tui.presentation.tables.election_text import NO_STALL_TEXT, stall_cell, term_change_text
 from confman_tui.presentation.tables.phase_columns import (
     PHASE_TITLES,
     PHASES_NOTE,
@@ -62,7 +63,7 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) ->
         table = _rolling_restart_table(rounds, name_of)
     else:
         table = _election_table(rounds, name_of)
-    table = _with_unfinished_stalls_marked(table, rounds)
+    table = _with_stalls(table, rounds)
     if any(_needs_margin(round_) for round_ in rounds if round_.judged):
         table = _with_margins(table, rounds)
     table = _with_missed_writes(table, rounds)
@@ -96,18 +97,22 @@ def _notes_on_columns(rounds: Sequence[DrillRound]) -> Iterator[str]:
         yield "stall: longest time in seconds that one user went without a successful request"
 
 
-def _with_unfinished_stalls_marked(table: Table, rounds: Sequence[DrillRound]) -> Table:
-    """Put ``≥`` before each stall that is a lower bound, and before the statistics that include one."""
+def _with_stalls(table: Table, rounds: Sequence[DrillRound]) -> Table:
+    """Return the table with each stall as people see it: ``none`` if it is negligible, and after ``≥`` if it is a lower
+    bound. The same holds for a statistic that includes such stalls."""
     place = table.heading.index("stall")
-    are_lower_bounds = [round_.stall_unfinished for round_ in rounds]
-    is_in_statistics = any(round_.stall_unfinished and round_.judged for round_ in rounds)
-    are_lower_bounds += [is_in_statistics] * (len(table.rows) - len(rounds))
-    rows = []
-    for row, is_lower_bound in zip(table.rows, are_lower_bounds, strict=True):
-        cells = list(row)
-        if is_lower_bound and cells[place]:
-            cells[place] = f"≥ {cells[place]}"
-        rows.append(cells)
+    cells = [stall_cell(round_.stall) for round_ in rounds]
+    checked = [round_.stall for round_ in rounds if round_.judged and round_.stall is not None]
+    spread = distribution([0.0 if stall.is_negligible else stall.seconds for stall in checked])
+    is_lower_bound = any(stall.is_lower_bound for stall in checked)
+    for statistic, *_ in table.rows[len(rounds) :]:
+        if statistic not in spread:  # a rolling restart's total
+            cells.append("")
+        elif (seconds := spread[statistic]) is None:
+            cells.append(UNKNOWN_TEXT)
+        else:
+            cells.append(ClientStall(seconds, 0, is_lower_bound).seconds_text if seconds else NO_STALL_TEXT)
+    rows = [(*row[:place], cell, *row[place + 1 :]) for row, cell in zip(table.rows, cells, strict=True)]
     return replace(table, rows=rows)
 
 

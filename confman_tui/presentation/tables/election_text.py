@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from confman_tui.checks.client_stall import own_stall_of
+from confman_tui.checks.client_stall import ClientStall, own_stall_of
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, name_list, seconds, two_decimals
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
@@ -21,6 +21,7 @@ from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 
+NO_STALL_TEXT = "none"
 _TIME_FORMAT = "%a %H:%M:%S"
 _LEADER_STATES = {
     DiagnosedCause.LEADER_ENDED: "gone",
@@ -103,8 +104,13 @@ def _text_cells(election: Election, name_of: NodeNames) -> tuple[str, ...]:
 
 def _client_cells(election: Election) -> tuple[str, ...]:
     missed = UNKNOWN_TEXT if election.writes_missed is None else f"{election.writes_missed:,.0f}"
-    stall = own_stall_of(election)
-    return _downtime_cell(election), UNKNOWN_TEXT if stall is None else stall.seconds_text, missed
+    return _downtime_cell(election), stall_cell(own_stall_of(election)), missed
+
+
+def stall_cell(stall: ClientStall | None, unit: str = "") -> str:
+    if stall is None:
+        return UNKNOWN_TEXT
+    return NO_STALL_TEXT if stall.is_negligible else stall.seconds_text + unit
 
 
 def _notes_on_starts(elections: Sequence[Election]) -> Iterator[str]:

@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import count, milliseconds, per_cent
+from confman_tui.core.text.numbers import count, per_cent, seconds, three_digits
 from confman_tui.presentation.tables.table import NO_TABLE, Table
+from confman_tui.results.leader_snapshots import leader_snapshots
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.node_timings import TIMING_LABELS, node_busy_applying, node_timings_of, timing_text
+from confman_tui.results.slow_nodes import slow_nodes
+from confman_tui.results.tree import runs_in
 
 
 def node_timings_note(result: ScenarioResult) -> str:
-    timings = ", ".join(f"{TIMING_LABELS[name]} {timing_text(ms)} ms" for name, ms in node_timings_of(result).items())
-    return timings and f"nodes: {timings}"
+    timings = dict(node_timings_of(result))
+    if any(slow.fsync is not None for slow in slow_nodes(result)):
+        timings.pop("fsync_ms", None)  # the mean is the time of no node
+    text = ", ".join(f"{TIMING_LABELS[name]} {timing_text(ms)} ms" for name, ms in timings.items())
+    return text and f"nodes: {text}"
 
 
 def busy_applying_note(result: ScenarioResult, names: NodeNames) -> str:
@@ -22,14 +28,20 @@ def busy_applying_note(result: ScenarioResult, names: NodeNames) -> str:
 
 
 def snapshots_table(result: ScenarioResult) -> Table:
-    if (snapshots := result.snapshots) is None:
+    """Tabulate the leader's snapshots in all repeats."""
+    logged = [run.snapshots for run in runs_in(result) if run.snapshots is not None]
+    if not logged:
         return NO_TABLE
-    title = "Snapshots, last run" if len(result.repeats) > 1 else "Snapshots"
-    seen = f"The nodes logged {snapshots.count:,}."
-    if not snapshots.seconds_with:
-        return Table(title, (), (), [seen])
-    rows = [
-        ("with the leader's", count(snapshots.seconds_with), milliseconds(snapshots.p99_with_us)),
-        ("without", count(snapshots.seconds_without), milliseconds(snapshots.p99_without_us)),
-    ]
-    return Table(title, ("", "seconds", "p99 ms"), rows, [f"{seen} Each p99 is the median over those seconds."])
+    total = sum(snapshots.count for snapshots in logged)
+    with_times = sum(len(snapshots.times) for snapshots in logged)
+    of_leader = leader_snapshots([result])
+    longest_s = max((snapshot.seconds or 0.0 for snapshot in of_leader), default=0.0)
+    longest = seconds(longest_s) if longest_s >= 0.1 else f"{three_digits(1000 * longest_s)} ms"
+    in_downtime = sum(any(map(snapshot.meets, result.outages)) for snapshot in of_leader)
+    return Table.of_pairs(
+        "Snapshots",
+        ("by the leader", f"{len(of_leader):,} of {with_times:,}"),
+        ("its longest", longest_s and longest),
+        ("met a write downtime", of_leader and count(in_downtime), "warn" if in_downtime else "plain"),
+        notes=[f"These are the first of {total:,}."] if total > with_times else [],
+    )

@@ -10,6 +10,7 @@ from itertools import chain
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted, exact_per_cent, milliseconds, rate, seconds, three_digits
 from confman_tui.measurement.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.measurement.failure_rows import texts_of_cause
@@ -31,6 +32,8 @@ from confman_tui.wording.finding_text import statement_text
 
 _TIMEOUT_REACHED_SHARE = 0.99
 """A wait of this share of the timeout has reached it: timers and saved values are rounded."""
+_RETRY_S = 1.0
+"""A client stall outlasts a failed request by the back-off and the next request, which take less than this."""
 READ_TARGET_LABELS = {
     ReadRouting.ALL: "all nodes",
     ReadRouting.ENTRY: "the --host endpoint",
@@ -155,12 +158,17 @@ def slower_failures_note(result: ScenarioResult) -> str:
     waited_s = result.longest_failure_s
     if not waited_s and timeouts and not result.outcome.named:  # earlier versions did not record the wait
         waited_s = result.request_timeout_s
-    long_stall_s = result.stall.seconds if result.stall and result.stall.seconds >= 1.0 else 0.0
+    long_stall_s = result.stall.seconds if result.stall and result.stall.seconds >= STALL_THRESHOLD_S else 0.0
     were_slower = timeouts or (waited_s or long_stall_s) * 1e6 > slowest_us
     if not (failures and were_slower):
         return ""
 
-    fate = f"waited up to {seconds(waited_s)} and failed" if waited_s else "failed"
+    if not waited_s:
+        fate = "failed"
+    elif waited_s >= STALL_THRESHOLD_S and 0 <= long_stall_s - waited_s < _RETRY_S:
+        fate = "failed, the slowest in a client stall"  # which is the same wait, and has its length
+    else:
+        fate = f"waited up to {seconds(waited_s)} and failed"
     if timeouts:
         fate += f" ({timeouts:,} timed out{_timeout_limit_text(result)})"
     if not slowest_us:

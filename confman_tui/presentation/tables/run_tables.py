@@ -15,12 +15,10 @@ from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import (
     UNKNOWN_TEXT,
     count,
-    counted,
     exact_per_cent,
     format_target_rate,
     milliseconds,
     rate,
-    seconds,
     three_digits,
 )
 from confman_tui.history.write_verdict import BrokenKey, Verification
@@ -57,7 +55,7 @@ _USAGE_LABELS = {
 }
 _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _UNKNOWN_MEMBER = "(unknown)"
-_MAX_TABLE_NOTES = 20
+_MAX_WRONG_KEYS = 20
 _HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
 """The column titles of `operations_table`."""
 _GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
@@ -84,7 +82,8 @@ def run_overview_table(result: ScenarioResult) -> Table:
         ("requests", count(outcome.requests)),
         ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
         ("throughput", len(result.repeats) > 1 and f"{rate(outcome.rps)} req/s"),  # otherwise its tile has it
-        ("redirected", not outcome.named and count(outcome.redirected)),
+        # releases up to 0.11.0 did not count a locustfile's redirects, and saved 0
+        ("redirected", (outcome.redirected or not outcome.named) and count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
         ("rate", result.rate and format_target_rate(result.rate) + last_rate),
         ("never sent", result.rate and count(outcome.not_started), "warn" if outcome.not_started else "plain"),
@@ -96,10 +95,13 @@ def run_overview_table(result: ScenarioResult) -> Table:
 
 
 def latency_table(result: ScenarioResult) -> Table:
+    """Tabulate the percentiles, without those that can only be the maximum of so few requests."""
     outcome = result.outcome
     if outcome.max_us is None:
         return NO_TABLE
+    succeeded = outcome.reads_ok + outcome.writes_ok
     columns = {"all": [getattr(outcome, percentile.field) for percentile in PERCENTILES]}
+    counts = {"all": succeeded, "uncorrected": succeeded, "reads": outcome.reads_ok, "writes": outcome.writes_ok}
     if outcome.reads_ok and outcome.writes_ok:
         percents = [percentile.percent for percentile in PERCENTILES]
         for title, histogram in (("reads", outcome.read_histogram), ("writes", outcome.write_histogram)):
@@ -110,13 +112,14 @@ def latency_table(result: ScenarioResult) -> Table:
     if outcome.uncorrected is not None:
         columns["uncorrected"] = [getattr(outcome.uncorrected, percentile.field) for percentile in PERCENTILES]
         notes.append("Uncorrected: from the actual start of each request, the others from when it was due.")
-    succeeded = outcome.reads_ok + outcome.writes_ok
-    if vague := [percentile.label for percentile in PERCENTILES if percentile.is_hidden_by_max(succeeded)]:
-        notes.append(f"Of {succeeded:,} requests {' and '.join(vague)} can only be the slowest one.")
 
     rows = []
     for row, percentile in enumerate(PERCENTILES):
-        rows.append((percentile.label, *(milliseconds(column[row]) for column in columns.values())))
+        cells = []
+        for title, column in columns.items():
+            cells.append("" if percentile.is_hidden_by_max(counts[title]) else milliseconds(column[row]))
+        if any(cells):
+            rows.append((percentile.label, *cells))
     title = "Latency in ms, last run" if len(result.repeats) > 1 else "Latency in ms"
     return Table(title, ("", *columns), rows, notes)
 
@@ -244,63 +247,19 @@ def _threshold_tone(threshold: ThresholdOutcome) -> Tone:
     return "good" if threshold.state is ThresholdState.PASSED else "plain"
 
 
-def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in_warmup: int = 0) -> Table:
-    """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
-    if v is None:
+def wrong_keys_table(v: Verification | None, name_of: NodeNames = NO_NAMES) -> Table:
+    """Tabulate the first keys that the read-back ``v`` found lost, diverged or phantom, with what each node has."""
+    if v is None or not v.failed:
         return NO_TABLE
-    note = name_of.in_quoted_text(v.note)
-    broken = [_broken_write_row(write, name_of) for write in v.broken[:_MAX_TABLE_NOTES]]
-    notes = [note] if v.conclusive else []
-    broken_count = max(len(v.broken), v.lost + v.diverged + v.phantom)
-    if broken_count > len(broken):
-        notes.append(f"{broken_count - len(broken):,} more such writes; the run's _lost.csv lists up to 1,000.")
-    return Table.of_pairs(
-        "Writes, read back",
-        ("inconclusive", not v.conclusive and (note or "nothing was read back"), "warn" if v.inconclusive else "plain"),
-        *_violation_rows(v),
-        *_coverage_rows(v, in_warmup),
-        ("checked without", ", ".join(f"{name_of(node.node)} ({node.why})" for node in v.without), "warn"),
-        *broken,
-        notes=notes,
-    )
+    rows = [_wrong_key_row(key, name_of) for key in v.broken[:_MAX_WRONG_KEYS]]
+    left_out = max(len(v.broken), v.lost + v.diverged + v.phantom) - len(rows)
+    notes = [f"{left_out:,} more; the run's _lost.csv lists up to 1,000."] if left_out else []
+    return Table.of_pairs("Wrong keys", *rows, notes=notes)
 
 
-def _broken_write_row(write: BrokenKey, name_of: NodeNames) -> NameValueRow:
-    holds = (f"{name_of(node)}: {value}" for node, value in write.holds.items())
-    return str(write.breach), "; ".join([write.key, *holds]), "bad"
-
-
-def _violation_rows(v: Verification) -> list[NameValueRow]:
-    late = f"; {v.late:,} late" if v.late else ""
-    return [
-        ("lost", v.lost and count(v.lost), "bad"),
-        ("seeded keys lost", v.lost_seeded and f"{v.lost_seeded:,} of the lost", "bad"),
-        ("deletes lost", v.lost_deletes and f"{v.lost_deletes:,} of the lost (the keys came back)", "bad"),
-        ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
-        ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
-        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{late})", "bad"),
-        ("stale", v.stale and f"{v.stale:,} (correct only when read again)", "warn"),
-    ]
-
-
-def _coverage_rows(v: Verification, in_warmup: int) -> list[NameValueRow]:
-    warmup = f" + {in_warmup:,} warm-up" if in_warmup else ""
-    keys = counted(v.checked, "key")
-    if in_warmup and v.conclusive and v.checked < v.acknowledged:
-        warmup += " overwrites"
-        keys += " (the last write of each)"
-    nodes = f", from {v.nodes_read} of {v.nodes} nodes" if v.nodes else ""
-    return [
-        ("acknowledged", count(v.acknowledged - v.by_probe - in_warmup) + warmup),
-        ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
-        ("seeded keys", v.seeded and f"{v.seeded:,} also read back"),
-        ("read back", f"{keys} in {seconds(v.seconds)}{nodes}"),
-        ("rejected", count(v.refused)),
-        ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
-        ("on too few nodes", v.unproven, "warn"),
-        ("not caught up", v.not_caught_up, "warn"),
-        ("not read back", v.unread, "warn"),
-    ]
+def _wrong_key_row(key: BrokenKey, name_of: NodeNames) -> NameValueRow:
+    holds = (f"{name_of(node)}: {value}" for node, value in key.holds.items())
+    return str(key.breach), "; ".join([key.key, *holds]), "bad"
 
 
 def resource_usage_table(

@@ -7,6 +7,7 @@ from enum import StrEnum
 
 import msgspec
 
+from confman_tui.checks.client_stall import own_stall_of
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.injected_fault import BY_OTHERS, Fault
 from confman_tui.cluster.restarts.model import restart_text
@@ -20,6 +21,7 @@ from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text,
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.leader_snapshots import LeaderSnapshot
 from confman_tui.results.number import duration, format_number
 from confman_tui.settings.faults.kinds import format_fault
 
@@ -152,15 +154,28 @@ def _silence_outcome_text(election: Election, name_of: NodeNames) -> str:
 
 
 def stalled_writes_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
+    """Say where writes hung after others succeeded again. Their number and length are given only if no client stall
+    was measured, since that is the same wait, with the retry after it."""
+    if own_stall_of(election) is not None and election.stalled_users:
+        return where_writes_stalled_text(election, name_of)
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
-    nodes = name_list(map(name_of, (election.stuck_on or "").split()))
-    return f"{some} stalled for {election.stuck_s:.1f} s on {nodes}"
+    return f"{some} stalled for {election.stuck_s:.1f} s on {_nodes_of_stalled_writes(election, name_of)}"
 
 
-def outage_text(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
+def where_writes_stalled_text(election: Election, name_of: NodeNames) -> str:
+    return f"earlier writes hung on {_nodes_of_stalled_writes(election, name_of)} after new ones succeeded"
+
+
+def _nodes_of_stalled_writes(election: Election, name_of: NodeNames) -> str:
+    return name_list(map(name_of, (election.stuck_on or "").split()))
+
+
+def outage_text(outage: Outage, name_of: NodeNames = NO_NAMES, snapshot: LeaderSnapshot | None = None) -> str:
     length = duration(outage.seconds, outage.uncertainty_s, unfinished=outage.is_lower_bound)
     text = f"write downtime {format_number(length)}"
     text += ", until the end of the run" if outage.lasting else ""
+    if snapshot is not None:
+        text += f", {snapshot.during_text}"
     if (diagnosis := outage.own_diagnosis) is not None:
         text = "; ".join(filter(None, (text, outage.why)))
         return f"{text}. {downtime_diagnosis_text(diagnosis, name_of)}"

@@ -17,6 +17,12 @@ from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import is_only_stall
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage, RunFault, downtime_events
+from confman_tui.results.leader_snapshots import (
+    LeaderSnapshot,
+    leader_snapshots,
+    snapshot_during_outage,
+    snapshot_during_stall,
+)
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incident_text import (
     Incident,
@@ -81,12 +87,21 @@ def _incidents_of_run(run: ScenarioResult, name_of: NodeNames) -> Iterator[Incid
         yield Incident(run.outcome.started + resize.after_s, IncidentKind.LOAD, user_change_text(resize.users))
     if (bound := run.generator_bound) is not None and bound.since is not None:
         yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound), has_warning=True)
-    yield from cluster_incidents(run.elections, run.outages, run.returns, name_of, injected)
+    yield from cluster_incidents(run.elections, run.outages, run.returns, name_of, injected, leader_snapshots([run]))
+    yield from _stall_incidents(run)
     if run.open_election is not None:
         yield open_election_incident(run.open_election, name_of)
     yield from membership_incidents(run.membership_changes)
     for interval in run.unobserved:
         yield Incident(interval.start, IncidentKind.OTHER, unobserved_text(interval, name_of))
+
+
+def _stall_incidents(run: ScenarioResult) -> Iterator[Incident]:
+    """Yield the run's longest stall, if only a snapshot tells of it."""
+    snapshot = snapshot_during_stall(run)
+    if snapshot is not None and run.stall is not None and run.stall_period_s is not None:
+        began = run.outcome.started + run.stall_period_s[0]
+        yield Incident(began, IncidentKind.OTHER, f"{run.stall}, {snapshot.during_text}", run.stall.seconds)
 
 
 def _simultaneous_faults(faults: Sequence[RunFault]) -> list[list[RunFault]]:
@@ -157,6 +172,7 @@ def cluster_incidents(
     recoveries: Sequence[NodeRecovery],
     name_of: NodeNames = NO_NAMES,
     listed_faults: Sequence[Fault] = (),
+    snapshots: Sequence[LeaderSnapshot] = (),
 ) -> Iterator[Incident]:
     """Yield the elections, write downtime and recoveries. A fault that caused any of them gets an entry too, unless it
     is among the caller's ``listed_faults``."""
@@ -171,17 +187,20 @@ def cluster_incidents(
     election_causes = {saved_cause_text(election) for election in elections}
     for event in downtime_events(outages):
         cause = "" if event[0].cause in election_causes else name_of.in_quoted_text(event[0].cause)
-        text = _downtime_event_text(event, cause, name_of)
-        cost_s = max(outage.seconds for outage in event)
+        longest = max(event, key=lambda outage: outage.seconds)
+        snapshot = snapshot_during_outage(longest, snapshots)
+        # a fault and an election have entries of their own
+        by_itself = replace(longest, fault=None, cause=cause, diagnosis=longest.own_diagnosis)
+        text = outage_text(by_itself, name_of, snapshot)
         first = event[0]
         yield Incident(
             _start_after_its_fault(first, faults),
             IncidentKind.OUTAGE,
-            text,
-            cost_s,
+            _downtime_event_text(event, text),
+            longest.seconds,
             first.fault,
             occurrence=_outage_occurrence(first, elections, faults),
-            likeness=_outage_likeness(first),
+            likeness=_outage_likeness(first, is_in_snapshot=snapshot is not None),
         )
     for recovery in recoveries:
         yield Incident(
@@ -208,10 +227,10 @@ def _outage_occurrence(outage: Outage, elections: Sequence[Election], faults: Se
     return _occurrence_of(election.fault, election.origin, faults)
 
 
-def _outage_likeness(outage: Outage) -> str:
+def _outage_likeness(outage: Outage, *, is_in_snapshot: bool) -> str:
     symptoms = [part.text for part in outage.parts] or [outage.why]
     causes = () if outage.own_diagnosis is None else outage.own_diagnosis.causes
-    return repr(("downtime", symptoms, causes, outage.lasting, outage.cause == OWN_STALL_CAUSE))
+    return repr(("downtime", symptoms, causes, outage.lasting, outage.cause == OWN_STALL_CAUSE, is_in_snapshot))
 
 
 def election_likeness(election: Election) -> str:
@@ -275,10 +294,7 @@ def _election_incidents(election: Election, occurrence: float, name_of: NodeName
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of), occurrence=occurrence)
 
 
-def _downtime_event_text(event: Sequence[Outage], cause: str, name_of: NodeNames) -> str:
-    longest = max(event, key=lambda outage: outage.seconds)
-    # a fault and an election have entries of their own
-    text = outage_text(replace(longest, fault=None, cause=cause, diagnosis=longest.own_diagnosis), name_of)
+def _downtime_event_text(event: Sequence[Outage], of_longest: str) -> str:
     if len(event) == 1:
-        return text
-    return f"slow writes for {event[-1].end - event[0].start:.1f} s, with {len(event)} gaps; the longest: {text}"
+        return of_longest
+    return f"slow writes for {event[-1].end - event[0].start:.1f} s, with {len(event)} gaps; the longest: {of_longest}"

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, NamedTuple
 import msgspec
 
 from confman_tui.core.silence import STALL_THRESHOLD_S
-from confman_tui.core.text.numbers import counted
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.sample import SLICES_PER_S, SecondSample
 from confman_tui.results.timeline.roles import MAX_RECORDS
@@ -39,7 +38,8 @@ class Stall(msgspec.Struct, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{counted(self.users, 'user')} stalled, {self.seconds:.2f} s"
+        """Without the number of users, since some of them may have waited for only a part of the period."""
+        return f"client stall {self.seconds:.2f} s"
 
 
 class FailedWait(NamedTuple):

@@ -125,7 +125,7 @@ class ClusterConnection(MonitoredCluster):
         if self.local_cluster is not None:
             self.monitor.is_relay_stopped = self.local_cluster.is_relay_stopped
         self.node_reader = (self.node_monitor or self._own_nodes).reader
-        self.node_reader.on_errors = self.monitor.health.record_logged_errors
+        self.node_reader.on_errors = self.incidents.on_logged_errors
         self.generator_monitor.on_node_pids = self._own_nodes.record_pids
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(

@@ -11,6 +11,7 @@ from confman_tui.cluster.downtime.part_lists import latest_parts
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.downtime.write_window import DowntimeReason
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults import report
@@ -199,6 +200,17 @@ class FaultTracker:
             self._leaderless_since[cycle] += unpolled_s
         for cycle in self.log.unrecovered():
             cycle.extend_recovery_limit(unpolled_s)
+
+    def record_logged_errors(self, errors: Sequence[LoggedError], may_quote: bool) -> None:
+        """Add each error to its node's latest fault, if that has ended with a restart."""
+        latest_by_node = {cycle.node: cycle for cycle in self.log.cycles}
+        for error in errors:
+            cycle = latest_by_node.get(error.node)
+            if cycle is None or cycle.undo is None or not cycle.fault.kind.ends_process:
+                continue
+            if error.last_at >= cycle.undo.at:
+                cycle.errors_after_restart.add(error, may_quote=may_quote)
+                cycle.quotes_errors = not self.injector.fault_methods.is_local_cluster
 
     def faults_in_progress(self) -> list[FaultCycle]:
         """Return the faults whose effect or recovery is still expected."""

@@ -14,6 +14,7 @@ election in progress is neither reported nor ended until that is known.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -23,7 +24,8 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.node_logs import LogState
+from confman_tui.cluster.logged_errors import ErrorTally
+from confman_tui.cluster.node_logs import LoggedError, LogState
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved, own_stalls_among
 from confman_tui.core.clock import Clock
@@ -87,6 +89,8 @@ class IncidentTracker(ChangeListener):
         whether it runs them, so that nobody else can restart them."""
         self.snapshots: SnapshotLog | None = None
         """Collects the Raft snapshots of the current run; None outside a run."""
+        self.errors_by_node: defaultdict[str, ErrorTally] | None = None
+        """Collects the errors that the nodes log in the current run; None outside a run."""
         self._owns_nodes = owns_nodes
         self._monitor = monitor
         self.injector = injector
@@ -153,6 +157,13 @@ class IncidentTracker(ChangeListener):
             case CpuUseSampled(sample):
                 self._records.sources.add_cpu(sample.at, sample.seconds, sample.node_cpu, sample.machine_cpu)
         self._emit(event)
+
+    def on_logged_errors(self, errors: Sequence[LoggedError], may_quote: bool) -> None:
+        self._monitor.health.record_logged_errors(errors, may_quote)
+        self.fault_tracker.record_logged_errors(errors, may_quote)
+        if self.errors_by_node is not None:
+            for error in errors:
+                self.errors_by_node[error.node].add(error, may_quote=may_quote)
 
     def on_scrape(self, scrape: NodeScrape) -> None:
         self._records.sources.add_scrape(scrape)

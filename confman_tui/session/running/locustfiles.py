@@ -45,7 +45,10 @@ def reject_unsupported_locustfile_options(plan: RunPlan, settings: Settings) -> 
         "--probe 0 in a drill": settings.probe_s == 0 and plan.scenario == DRILL_NAME,
     }
     if plan.workload.locustfile and (flag := next((flag for flag, given in unsupported.items() if given), None)):
-        raise UsageError(f"{flag} is not supported with the locustfile {plan.workload.name}; leave it out")
+        remedy = "leave it out"
+        if flag == "--writes" and settings.takes("reads"):
+            remedy = f"use --reads {plan.writes}, which applies to all of the file's requests"
+        raise UsageError(f"{flag} is not supported with the locustfile {plan.workload.name}; {remedy}")
 
 
 async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bool = False) -> RunPlan:

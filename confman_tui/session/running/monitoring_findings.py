@@ -15,7 +15,7 @@ from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.faults.report import late_recoveries_finding
+from confman_tui.faults.report import late_recoveries_finding, with_unproven_recoveries
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement
 from confman_tui.results.disruptions import Outage
@@ -24,6 +24,7 @@ from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.running.resumption import with_end_of_last_outage
 from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.run_result import recoveries_of
 
 
 def unexplained_member_problems(
@@ -66,6 +67,8 @@ def _findings_on_nodes(
     absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
     relapses, other_absences = run.faults.relapses_among(absences)
     of_faults = run.faults.finding(run.timeline.elections, relapses)
+    if of_faults is not None:
+        of_faults = with_unproven_recoveries(of_faults, recoveries_of(run))
     if run.has_made_no_progress:
         # The progress check has ended the run. Its finding already explains the unfinished faults, the absent nodes and
         # the missing writes.

@@ -286,6 +286,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     cluster.monitor.start_recording(probe_interval_s(run.plan))
     session.set_run(run)
     cluster.incidents.snapshots = run.snapshots
+    cluster.incidents.errors_by_node = run.nodes.errors_by_node
     cluster.incidents.load_changed()
     cluster.read_check.begin(run.plan.scenario)
     canaries = start_task(write_canaries(cluster, run, session.clock), name="canaries")
@@ -297,6 +298,7 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
         recount.cancel()
         session.set_run(None)
         cluster.incidents.snapshots = None
+        cluster.incidents.errors_by_node = None
         run.streams.close()
         cluster.read_check.abort()
         if cluster.monitor.recording_writes:

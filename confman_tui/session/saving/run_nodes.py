@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection
 from pathlib import Path
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
+from confman_tui.cluster.logged_errors import ErrorTally
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
 from confman_tui.history.log import OperationLog
@@ -31,6 +32,7 @@ class RunNodes:
         """When the run was prepared, shortly before its load; earlier lines are not saved."""
         self.totals = UsageTotals()
         self.latest: tuple[NodeUsage, ...] = ()
+        self.errors_by_node = defaultdict[str, ErrorTally](ErrorTally)
         self._log = BoundedLog(MAX_NODE_LOG_CHARS)
         self._skipped_lines = 0
         self._closed = False

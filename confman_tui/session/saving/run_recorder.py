@@ -255,6 +255,7 @@ class ScenarioRun:
         self.cluster.incidents.on_sample(with_observed_stall(sample, disturbance))
 
         sample = sample.compacted()
+        self.timeline.waits.add(sample)
         generator_limit = self.generator.limit.ongoing
         self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, cpu_sample, generator_limit))
         self._write_timeline_row(sample, view, cpu_sample)

@@ -7,12 +7,14 @@ from dataclasses import replace
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.health.member_names import display_names
+from confman_tui.cluster.logged_errors import NodeErrors
 from confman_tui.elections.record.limits import with_run_limit
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.model import NodeMetrics, ReadRole, ScenarioResult, Trend, read_role_of
 from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.timeline.evidence import with_evidence_of_timeline
 from confman_tui.results.timeline.node_times import node_times
 from confman_tui.session.saving.run_gaps import with_what_gaps_can_hide
 from confman_tui.session.saving.run_identity import saved_parameters_of
@@ -57,6 +59,7 @@ def build_result(
     )
     result = _with_incidents(run, result)
     result = _with_facts_of_cluster(run, result)
+    result = with_evidence_of_timeline(result, run.timeline)
     result = with_what_gaps_can_hide(
         result,
         run.unobserved_between(_warmup_start(run, outcome), outcome.ended),
@@ -124,7 +127,7 @@ def _with_incidents(run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
         result,
         elections=with_run_limit(timeline.elections),
         membership_changes=timeline.watched.member_changes,
-        returns=_recoveries(run),
+        returns=recoveries_of(run),
         outages=tuple(map(timeline.with_diagnosis, run.outages)),
         unobserved=run.standstills.added_to(timeline.unobserved(began, outcome.ended), began, outcome.ended),
         availability=_read_availability_by_node(run, outcome, from_read_check=result.reads_verdict is not None),
@@ -134,7 +137,7 @@ def _with_incidents(run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
     )
 
 
-def _recoveries(run: ScenarioRun) -> tuple[NodeRecovery, ...]:
+def recoveries_of(run: ScenarioRun) -> tuple[NodeRecovery, ...]:
     """Return the nodes' recoveries, with the steps so far of those that are still being measured."""
     by_node_and_time = {(recovery.node, recovery.at): recovery for recovery in run.timeline.recoveries}
     # A recovery begins with an action that undoes a fault, such as a restart. Those kinds are not in ALL_FAULTS.
@@ -184,7 +187,20 @@ def _with_facts_of_cluster(run: ScenarioRun, result: ScenarioResult) -> Scenario
         node_times=node_times(run.timeline, _warmup_start(run, outcome), run.clock()),
         read_role=_read_role(run, result),
         snapshots=run.snapshots.between(outcome.started, outcome.ended),
+        logged_errors=_logged_errors(run),
     )
+
+
+def _logged_errors(run: ScenarioRun) -> tuple[NodeErrors, ...]:
+    """Return the errors of each node. A fault makes its peers log errors too, so with one, only those count that a node
+    has logged since its restart."""
+    now = run.clock()
+    if not run.faults.periods():
+        summaries = [tally.summary(now) for tally in run.nodes.errors_by_node.values()]
+    else:
+        latest_by_node = {cycle.node: cycle for cycle in run.faults.cycles}
+        summaries = [cycle.errors_after_restart.summary(now, after_restart=True) for cycle in latest_by_node.values()]
+    return tuple(sorted(filter(None, summaries), key=lambda errors: errors.node))
 
 
 def _node_metrics(run: ScenarioRun, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:

@@ -116,6 +116,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
         "node_timings": timings_document(node_timings_of(result)),
         "snapshots": to_json(result.snapshots),
+        **to_json(copied_fields(result, "stall_period_s", "stuck_nodes", "logged_errors")),
         "read_role": result.read_role,
         "node_resources": to_json(result.node_resources),
         "thresholds": to_json(result.thresholds),

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TypeVar, get_args
 
 import msgspec
 
+from confman_tui.faults.report import with_unproven_recoveries
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
+from confman_tui.results.timeline.evidence import lacks_evidence, with_evidence_of_timeline
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.event_lines import EventLines
 from confman_tui.storage.files.output_folder import ResultsError
@@ -57,11 +59,19 @@ class OpenedRun:
     def read_results(self) -> None:
         """Set ``result``, ``drill`` and ``series``, as far as the run has them and they can be read."""
         if (result := self.read_or_default(self.stored.result, None)) is not None:
-            self.result = self.early_elections.in_result(result)
+            self.result = self._with_evidence(self.early_elections.in_result(result))
         if (drill := self.read_or_default(self.stored.drill, None)) is not None:
             self.drill = self.early_elections.in_drill(drill)
         if (series := self.read_or_default(self.stored.series, None)) is not None:
             self.series = self.early_elections.in_series(series)
+
+    def _with_evidence(self, result: ScenarioResult) -> ScenarioResult:
+        """Complete a result of 0.11.0 or earlier from its events. `run_timeline` reports it if those are damaged."""
+        if not lacks_evidence(result):
+            return result
+        findings = (with_unproven_recoveries(finding, result.returns) for finding in result.findings)
+        result = replace(result, findings=tuple(findings))
+        return with_evidence_of_timeline(result, OpenedRun(self.stored).run_timeline())
 
     def per_second_timeline(self) -> Timeline:
         """Read the per-second metrics; empty if there are none. A series of runs has them only in its single runs."""

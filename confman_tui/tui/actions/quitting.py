@@ -64,7 +64,7 @@ class QuitActions(BaseApp):
         super().__init__(session, options, lag=lag)
         self.shutdown_problems: list[NoticeGiven] = []
 
-    def summary(self, result: CommandResult, watch_outcome: WatchOutcome | None = None, earlier_runs: int = 0) -> str:
+    def summary(self, result: CommandResult, watch_outcome: WatchOutcome | None = None) -> str:
         """Return a row for each run; of a single run, what it would print headless; or the verdict of a watch."""
         terminal = terminal_of(sys.stdout) or PLAIN
         if watch_outcome is not None:
@@ -75,7 +75,8 @@ class QuitActions(BaseApp):
         run_id = result.id_to_show
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
         if len(result.parts) > 1:
-            return session_text(session_page(result, earlier_runs), details_in, terminal, self._comparison_page(result))
+            page = session_page(result, self.options.output_dir)
+            return session_text(page, details_in, terminal, self._comparison_page(result))
         return brief_text(command_pages(result), details_in, terminal)
 
     def _comparison_page(self, result: CommandResult) -> ResultPage | None:

@@ -35,8 +35,8 @@ class StageOutcome:
     ends_program: bool = True
     is_abandoned: bool = False
     """Whether its thread still runs, so that the program must exit without waiting for it."""
-    run_count: int = 0
-    """How many numbers a session's runs take in the summary."""
+    has_summary: bool = False
+    """Whether ``print_result`` prints each kind of its failures."""
 
 
 class DeferredPrinter(Printer):

@@ -14,6 +14,7 @@ from textual.content import Content
 from textual.notifications import SeverityLevel
 from textual.widgets import DataTable, Input, Static
 
+from confman_tui.commands.run_listing import STALL_COLUMN
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.storage.saved_checks import check_saved, saved_node_names
@@ -301,6 +302,9 @@ class HistoryScreen(Dialog[None]):
 
     def action_sort(self) -> None:
         titles = [column.title for column in COLUMNS]
+        has_stalls = any(row.manifest and row.manifest.leading_stall for row in self.table.listed_rows)
+        if not has_stalls and self._order.column_title != STALL_COLUMN:
+            titles.remove(STALL_COLUMN)
         following = titles[(titles.index(self._order.column_title) + 1) % len(titles)]
         self._sort(self._order.toggled_by(following))
 

@@ -15,8 +15,15 @@ from functools import partial
 
 from rich.cells import cell_len
 
-from confman_tui.checks.client_stall import ClientStall
-from confman_tui.commands.run_listing import METRIC_COLUMNS, P50_COLUMN, metric_text, shared_p50_sources, suite_p50_text
+from confman_tui.commands.run_listing import (
+    METRIC_COLUMNS,
+    P50_COLUMN,
+    STALL_COLUMN,
+    leading_stall_text,
+    metric_text,
+    shared_p50_sources,
+    suite_p50_text,
+)
 from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
@@ -230,6 +237,15 @@ def _p50_cell_among_unlike_suites(row: RunRow, width: int) -> str:
     return f"{clean(latencies[0].scenario, 40)} {numbers.milliseconds(latencies[0].p50_us)}"
 
 
+def _stall_cell(row: RunRow, _: int) -> str:
+    return "" if row.manifest is None else leading_stall_text(row.manifest)
+
+
+def _stall_sort_key(row: RunRow) -> float:
+    stall = None if row.manifest is None else row.manifest.leading_stall
+    return _NO_VALUE if stall is None else stall.seconds
+
+
 _DEFAULT_P50_SCENARIOS = ("write-1u", "read-1u")
 _text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)
 MARKER_COLUMN_WIDTH = 3
@@ -239,6 +255,7 @@ COLUMNS: tuple[RunColumn, ...] = (
     _text_column("label", 10, 4, _label_cell, lambda row: _label_cell(row, 200).casefold()),
     _text_column("scenario", 15, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
     _text_column("cluster", 8, 3, _cluster_cell, lambda row: _cluster_cell(row, 200)),
+    RunColumn(STALL_COLUMN, 7, 1, _stall_cell, _stall_sort_key),
     _metric_column("req/s", 7, 1),
     replace(_metric_column(P50_COLUMN, 7, 1), cell_text=_p50_cell),
     _metric_column("p99 ms", 7, 6),
@@ -307,7 +324,7 @@ def _min_name_width(rows: Sequence[RunRow]) -> int:
 def _columns_fitted_to(rows: Sequence[RunRow]) -> list[RunColumn]:
     """Return the columns that have a value in these rows, each as wide as its widest cell."""
     if not rows:
-        return list(COLUMNS)
+        return [column for column in COLUMNS if column.title != STALL_COLUMN]
     are_suites_alike = bool(shared_p50_sources(row.suite for row in rows if row.suite is not None))
     fitted = []
     for column in COLUMNS:
@@ -416,15 +433,15 @@ def details_line(row: RunRow) -> str:
         if row.suite.latencies:
             contents = f"p50 ms: {suite_p50_text(row.suite)} · {contents}"
     verdict = "" if row.marker is RunMarker.PASSED else row.verdict  # a narrow table has no room for it
-    pieces = [verdict, contents, run.label, run.cluster.name]
+    pieces = [verdict, str(run.leading_stall or ""), contents, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:
         at_least = "≥ " if "elections" in metrics.lower_bounds else ""
         pieces.append(at_least + numbers.counted(metrics.elections, "election", grouped=False))
     if metrics.longest_without_writes_s is not None:
         pieces.append(f"{metric_text(run, 'downtime')} write downtime")
-    if metrics.client_stall_s is not None:
-        pieces.append(str(ClientStall(metrics.client_stall_s, 0, "client_stall_s" in metrics.lower_bounds)))
+    if metrics.stall is not None and run.leading_stall is None:
+        pieces.append(str(metrics.stall))
     pieces += _setup_texts(run)
     if run.has_newer_schema:
         pieces.insert(0, "written by a newer version of this program: what is understood is shown")

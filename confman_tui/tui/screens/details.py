@@ -60,16 +60,20 @@ class DetailsDialog(ResultWithElections):
         )
 
     def show_page(self, page: ResultPage) -> None:
-        """Show the head and the wide tables across the dialog, and the others in two columns."""
-        page = self.as_shown(page)
+        """Show the head and the wide tables across the dialog, and below them what happened, beside the histogram.
+        Unfolded, the other tables follow in the same two columns."""
+        page = self.as_shown(page.with_columns_folding())
         wide = [section for section in page.further_sections if section.place == "wide"]
         shown = [section for section in wide if section.brief or section.in_details]
         self.write("verdict", head_block(page, *page.main_sections), *shown)
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2
         self.offer_elections(page.elections)
-        self.write("metrics", *columns[:middle])
-        self.write("rest", page.events, *columns[middle:], *self.last_blocks(), *closing_blocks(page))
+        self.write("metrics", page.events, *columns[:middle])
+        if page.folded_hint:
+            self.write("rest")
+        else:
+            self.write("rest", *columns[middle:], *self.last_blocks(), *closing_blocks(page))
         self.draw(page.graphs[-1:])
 
     def last_blocks(self) -> list[Block]:

@@ -12,6 +12,7 @@ from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.page import Tone
 from confman_tui.presentation.tables.drill_table import faulted_node_name, winner_name, with_named_reasons
+from confman_tui.presentation.tables.election_text import stall_cell
 from confman_tui.presentation.tables.series_table import trial_outcome_text
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
@@ -116,12 +117,12 @@ def with_round(step: ListedStep, round_: DrillRound, name_of: NodeNames, limit_s
         "node": faulted_node_name(round_, name_of),
         "winner": winner_name(round_, name_of),
         "downtime": _downtime_text(round_),
-        "stall": numbers.UNKNOWN_TEXT if stall is None else f"{stall.seconds_text} s",
+        "stall": stall_cell(stall, " s"),
         _RESULT.title: outcome,
     }
     reason = with_named_reasons(round_, name_of).reason
     facts = [outcome, f"write downtime {cells['downtime']}" if round_.judged else reason]
-    if stall is not None:
+    if stall is not None and not stall.is_negligible:
         facts.append(f"client stall {cells['stall']}")
     start = max(step.start, (round_.began or step.start) - _SHOWN_BEFORE_FAULT_S)
     return replace(step, cells=cells, start=start, tone=tone, summary=" · ".join(facts), result=round_)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import compact_rate, compact_seconds
 from confman_tui.measurement.sample import NodeSample, SecondSample
+from confman_tui.results.slow_nodes import is_outlier
 from confman_tui.session.events import Phase
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.state.outliers import is_outlier
 from confman_tui.tui.state.rows import has_a_rate
 from confman_tui.tui.text import Part, PartRank
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
+from math import inf
 
 from confman_tui.checks.client_stall import ClientStall, longest_stall, own_stall_of, stall_around
 from confman_tui.core.text import numbers
@@ -97,20 +98,39 @@ def incident_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
     if not incidents and (frame.state.last_result is not None or _may_be_restarting(frame)):
         return []
     parts = _downtime_parts(frame, incidents, theme)
-    if (stall := incidents.stall) is not None:
-        length = seconds(stall.seconds)
-        if stall.is_lower_bound or _is_stall_of_election_open(frame.state, incidents.election):
-            length = f"≥ {length}"
-        if incidents.election is None:
-            length = f"max {length}"
-        style = f"bold {theme.warn}" if stall.users else theme.text
-        short = f"stall {length}"
-        parts.append(Part(f"client {short}", style, rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA))
+    leading: list[Part] = []
+    stall = incidents.stall
+    if stall is not None and stall.outlasts(_longest_downtime_s(frame.state, incidents)):
+        leading.append(replace(_stall_part(frame.state, stall, incidents.election, theme), rank=PartRank.PRIMARY))
+    elif stall is not None and not stall.is_negligible:
+        parts.append(_stall_part(frame.state, stall, incidents.election, theme))
+
     if incidents.election is not None:
-        return [*_election_parts(frame, incidents.election, incidents.election_count, theme), *parts]
+        return [*leading, *_election_parts(frame, incidents.election, incidents.election_count, theme), *parts]
+    parts = leading + parts
     if parts and not frame.state.drill_is_running:
         parts.insert(0, Part("so far", theme.dim, rank=PartRank.SUPPORTING))
     return parts
+
+
+def _longest_downtime_s(state: UiState, incidents: Incidents) -> float:
+    if state.open_downtime is not None:
+        return inf  # it may yet last as long as the stall
+    lengths_s = [0.0, *(outage.seconds for outage in incidents.outages)]
+    if incidents.election is not None:
+        lengths_s.append(incidents.election.without_writes_s or 0.0)
+    return max(lengths_s)
+
+
+def _stall_part(state: UiState, stall: ClientStall, election: Election | None, theme: ThemeStyles) -> Part:
+    length = seconds(stall.seconds)
+    if stall.is_lower_bound or _is_stall_of_election_open(state, election):
+        length = f"≥ {length}"
+    if election is None:
+        length = f"max {length}"
+    style = f"bold {theme.warn}" if stall.users else theme.text
+    short = f"stall {length}"
+    return Part(f"client {short}", style, rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA)
 
 
 def _is_stall_of_election_open(state: UiState, election: Election | None) -> bool:

@@ -13,6 +13,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline
 from confman_tui.presentation.page import Headline, HeadlineTopic
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
+from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
@@ -73,9 +74,8 @@ def batch_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     name = f"all {batch.ended_count} scenarios" if whole else f"{batch.ended_count} of {len(batch.names)} scenarios"
     if head.badge.reason:
         name += ":"
-    if len(batch.results) > 1:  # a headline of several starts with their number
-        head = replace(head, phrases=head.phrases[1:])
-    return _parts_with_lost_writes(head, name, theme)
+    phrases = tuple(phrase for phrase in head.phrases if phrase.topic is not HeadlineTopic.RUN_COUNT)
+    return _parts_with_lost_writes(replace(head, phrases=phrases), name, theme)
 
 
 def result_parts(state: UiState, result: ScenarioResult, theme: ThemeStyles) -> list[Part]:
@@ -94,8 +94,9 @@ def _run_parts(result: ScenarioResult, name: str, theme: ThemeStyles) -> list[Pa
 
 def _drill_parts(drill: DrillResult, name: str, theme: ThemeStyles) -> list[Part]:
     head = _without_numbers_of_the_row(_headline(lambda: headline_of(drill), drill))
-    verdict, rounds, *others = _parts_with_lost_writes(head, name, theme)
-    return [verdict, replace(rounds, rank=HeadlineTopic.CAPACITY), *others]
+    progress = drill_headline_metrics(drill.rounds)[0].text
+    parts = _parts_with_lost_writes(head, name, theme)
+    return [replace(part, rank=HeadlineTopic.CAPACITY) if part.text == progress else part for part in parts]
 
 
 def _ended_search(state: UiState) -> RunSeries | None:

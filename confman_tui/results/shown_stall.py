@@ -1,0 +1,41 @@
+"""Chooses the client stall that people are shown for a result, and tells whether it is the result's worst number."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import chain
+
+from confman_tui.checks.client_stall import ClientStall, longest_stall, with_users_of_its_election
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
+from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.results.tree import AnyResult, runs_in
+
+
+def shown_stall(results: Sequence[AnyResult]) -> ClientStall | None:
+    """Return the longest stall of these results; None if no user sent a request."""
+    runs = _runs_of(results)
+    drills = [result for result in results if isinstance(result, DrillResult)]
+    stall = longest_stall([*(run.stall for run in runs), *(drill.stall for drill in drills)])
+    if stall is None:
+        return None
+    return with_users_of_its_election(stall, chain.from_iterable(run.elections for run in runs))
+
+
+def leading_stall(results: Sequence[AnyResult]) -> ClientStall | None:
+    """Return the stall if it outlasts the results' longest write downtime, and so comes first.
+
+    A capacity search does not count: it overloads the cluster on purpose, so its users are meant to wait.
+    """
+    results = [result for result in results if not (isinstance(result, RunSeries) and result.capacity is not None)]
+    downtimes_s = [0.0]
+    for run in _runs_of(results):
+        downtimes_s += [outage.seconds for outage in run.outages]
+    for result in results:
+        if isinstance(result, DrillResult):
+            downtimes_s += downtimes(result.rounds)
+    stall = shown_stall(results)
+    return stall if stall is not None and stall.outlasts(max(downtimes_s)) else None
+
+
+def _runs_of(results: Sequence[AnyResult]) -> list[ScenarioResult]:
+    return list(chain.from_iterable(map(runs_in, results)))

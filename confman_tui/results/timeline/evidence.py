@@ -1,0 +1,43 @@
+"""Adds to a run's result what only its timeline has: when users stalled, and which nodes were stuck in the end."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from confman_tui.cluster.health.findings.health_finding import Phrasing
+from confman_tui.cluster.health.model import ClusterHealth, Problem
+from confman_tui.results.disruptions import StuckNode
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.run_timeline import RunTimeline
+
+_STUCK_PROBLEMS = (Problem.MEMBER_STALLED, Problem.NOT_SERVING)
+
+
+def with_evidence_of_timeline(run: ScenarioResult, timeline: RunTimeline) -> ScenarioResult:
+    started = run.outcome.started
+    stalls = timeline.waits.stalls_between(started, run.outcome.ended)
+    longest = max(stalls, key=lambda stall: stall.seconds, default=None)
+    period_s = None if longest is None else (round(longest.start - started, 3), round(longest.end - started, 3))
+    health = timeline.watched.health.latest
+    return replace(run, stall_period_s=period_s, stuck_nodes=() if health is None else tuple(_stuck_nodes(health)))
+
+
+def lacks_evidence(run: ScenarioResult) -> bool:
+    """Return whether the run was saved without that evidence, and its page could use it. Reading its events takes a
+    while, and a node that is stuck without a fault has a warning anyway."""
+    if run.stuck_nodes is not None:
+        return False
+    has_stall_and_snapshots = run.snapshots is not None and run.outcome.stalled_users > 0
+    return has_stall_and_snapshots or bool(run.returns)
+
+
+def _stuck_nodes(health: ClusterHealth) -> Iterator[StuckNode]:
+    """Yield the members that have such a problem, unless a fault that is still in effect explains it."""
+    for member in health.members:
+        for finding in health.findings:
+            is_stuck = finding.kind in _STUCK_PROBLEMS and not finding.injected_fault
+            state = finding.predicate(Phrasing(is_past=True))
+            if is_stuck and finding.member == member.name and member.endpoint and state:
+                yield StuckNode(member.endpoint, state)
+                break
