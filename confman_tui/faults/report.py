@@ -153,13 +153,18 @@ def _finding_of(
 
 
 def with_unproven_recoveries(finding: Finding, recoveries: Sequence[NodeRecovery]) -> Finding:
-    """Return the finding on faults with the count of the nodes that came back, but were not seen to catch up."""
-    counts = next(map(FaultCounts.read, finding.statements), None)
-    unproven = sum(recovery.follows_s is not None and recovery.caught_up_s is None for recovery in recoveries)
-    if counts is None or not unproven:
-        return finding
-    counts = structs.replace(counts, not_caught_up=min(unproven, counts.recovered))
-    return replace(finding, statements=(counts.saved(),))
+    """Return a finding on faults or recoveries that tells which nodes came back, but were not seen to catch up."""
+    unproven = [
+        recovery.node for recovery in recoveries if recovery.follows_s is not None and recovery.caught_up_s is None
+    ]
+    statements = []
+    for saved in finding.statements:
+        if (counts := FaultCounts.read(saved)) is not None:
+            saved = structs.replace(counts, not_caught_up=min(len(unproven), counts.recovered)).saved()
+        elif (late := RecoveredAfterLoad.read(saved)) is not None:
+            saved = structs.replace(late, has_caught_up=set(late.nodes).isdisjoint(unproven)).saved()
+        statements.append(saved)
+    return replace(finding, statements=tuple(statements))
 
 
 def late_recoveries_finding(cycles: Sequence[FaultCycle], load_ended_at: float) -> Finding | None:

@@ -141,6 +141,8 @@ class RecoveredAfterLoad(Note, frozen=True):
     kind = "recovered_after_load"
     seconds: float
     after_load_s: float
+    has_caught_up: bool = True
+    """Whether the node was seen to catch up, and not only to follow the leader."""
 
 
 class RecoveryNotObserved(Statement, frozen=True):

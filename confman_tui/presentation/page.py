@@ -173,7 +173,7 @@ class Remark:
     """Of a note."""
     links_manual: bool = True
     """Whether the advice ends with the command that opens the manual at this kind."""
-    run_id: str = ""
+    run_id: str = field(default="", compare=False)
     """The saved run that shows a warning or failure; empty if there is none."""
     nodes_left_down: frozenset[str] = frozenset()
     """Set if the warning says nothing else than that a fault has left these nodes out."""

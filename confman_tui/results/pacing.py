@@ -38,10 +38,9 @@ def _was_held_up(run: ScenarioResult) -> bool:
     """Return whether the cluster has cost throughput too: a slow node did, or users were stalled for long."""
     if any(slow.p50 is not None for slow in slow_nodes(run)):
         return True
-    if run.stall is None or not run.stall.users:
-        return False
-    stalled_s = max(run.stall.seconds, sum(outage.seconds for outage in run.outages))
-    return stalled_s > _MAX_STALLED_SHARE * run.outcome.measured_s
+    stall_s = run.stall.seconds if run.stall is not None and run.stall.users else 0.0
+    downtime_s = sum(outage.seconds for outage in run.outages)
+    return max(stall_s, downtime_s) > _MAX_STALLED_SHARE * run.outcome.measured_s
 
 
 def pacer_of(result: ScenarioResult) -> str:

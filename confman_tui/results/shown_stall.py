@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import chain
 
-from confman_tui.checks.client_stall import ClientStall, longest_stall, with_users_of_its_election
+from confman_tui.checks.client_stall import ClientStall, longest_stall, own_stall_of, with_users_of_its_election
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.tree import AnyResult, runs_in
@@ -24,7 +24,8 @@ def shown_stall(results: Sequence[AnyResult]) -> ClientStall | None:
 def leading_stall(results: Sequence[AnyResult]) -> ClientStall | None:
     """Return the stall if it outlasts the results' longest write downtime, and so comes first.
 
-    A capacity search does not count: it overloads the cluster on purpose, so its users are meant to wait.
+    That of an election in the warm-up counts, as its downtime does, although the run's own metrics leave it out. A
+    capacity search does not count: it overloads the cluster on purpose, so its users are meant to wait.
     """
     results = [result for result in results if not (isinstance(result, RunSeries) and result.capacity is not None)]
     downtimes_s = [0.0]
@@ -34,6 +35,10 @@ def leading_stall(results: Sequence[AnyResult]) -> ClientStall | None:
         if isinstance(result, DrillResult):
             downtimes_s += downtimes(result.rounds)
     stall = shown_stall(results)
+    for run in _runs_of(results):
+        for own in filter(None, map(own_stall_of, run.elections)):
+            if stall is None or own.outlasts(stall.seconds):
+                stall = own
     return stall if stall is not None and stall.outlasts(max(downtimes_s)) else None
 
 

@@ -182,14 +182,18 @@ class Part:
     short_rank: int | None = None
     """The rank at which ``short`` is used; by default ``rank``."""
     terse: tuple[str, ...] = ()
-    """Still shorter texts, which are tried in turn just before the pieces of this rank are dropped."""
+    """Still shorter texts, which are tried in turn just before the pieces of ``terse_rank`` are dropped."""
+    terse_rank: int | None = None
+    """By default ``rank``."""
 
     @property
     def next_rank(self) -> float:
         """The rank at which this piece is next shortened or dropped."""
         if self.short:
             return self.rank if self.short_rank is None else self.short_rank
-        return self.rank + 0.5 if self.terse else self.rank
+        if self.terse:
+            return (self.rank if self.terse_rank is None else self.terse_rank) + 0.5
+        return self.rank
 
     def shortened(self) -> Part:
         """Return the piece with its next shorter text, which is empty if there is none."""

@@ -36,6 +36,8 @@ def verdict_parts(head: Headline, name: str, theme: ThemeStyles) -> list[Part]:
                 short=clean(phrase.short),
                 short_rank=DETAIL_RANK,
                 terse=terse,
+                # a long stall is dropped last, but gives up words to make room for the downtime
+                terse_rank=HeadlineTopic.DOWNTIME if rank == HeadlineTopic.LONG_STALL else None,
             )
         )
     return parts

@@ -268,7 +268,8 @@ class RecoveryBetweenRunsWording(NoteWording[RecoveryBetweenRuns]):
     label = "between runs"
 
     def sentence(self, found: RecoveryBetweenRuns, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} was back after {found.seconds:.2f} s"
+        what = "recovered" if found.has_caught_up else "followed the leader again"
+        return f"{nodes_text(found, names)} {what} after {found.seconds:.2f} s"
 
 
 class MoreIncidentsWording(NoteWording[MoreIncidents]):

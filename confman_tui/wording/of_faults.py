@@ -231,7 +231,8 @@ class RecoveredAfterLoadWording(NoteWording[RecoveredAfterLoad]):
 
     def sentence(self, found: RecoveredAfterLoad, names: NodeNames) -> str:
         when = f"{found.after_load_s:.1f} s after the load had ended"
-        return f"{nodes_text(found, names)} was back after {found.seconds:.1f} s, {when}"
+        what = "recovered" if found.has_caught_up else "followed the leader again"
+        return f"{nodes_text(found, names)} {what} after {found.seconds:.1f} s, {when}"
 
 
 class RecoveryNotObservedWording(Wording[RecoveryNotObserved]):

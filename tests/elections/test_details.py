@@ -125,10 +125,10 @@ def test_the_election_timeout_is_that_which_the_nodes_logged(of_other_ms, is_sai
 
 def test_the_heading_has_the_client_stall_if_it_is_this_elections():
     election = voted().election(1.2, client_stall_s=7.23, stalled_users=10, stuck_writes=9)
-    assert election_picture(election, 1, 1, NAMES).title_parts[-1] == "client stall 7.23 s (10 users)"
+    assert election_picture(election, 1, 1, NAMES).title_parts[-2] == "client stall 7.23 s (10 users)"
     assert "--request-timeout" in what_to_try_text(election)
     unfinished = replace(election, stall_unfinished=True)
-    assert election_picture(unfinished, 1, 1, NAMES).title_parts[-1] == "client stall ≥ 7.23 s (10 users)"
+    assert election_picture(unfinished, 1, 1, NAMES).title_parts[-2] == "client stall ≥ 7.23 s (10 users)"
     assert "≥ 7.23" in elections_table([unfinished], NAMES).rows[0]
     others = replace(election, has_others_stall=True)
     assert "7.23" not in repr(election_picture(others, 1, 1, NAMES))

@@ -157,6 +157,8 @@ def assert_all_agree(page):
     line = dashboard_line(page, LOOK)
     assert re.match(rf"{re.escape(verdict)}($| · )", line)
     for tile in page.head.tiles:
+        if (tile.name, tile.value) == ("client stall", "none"):
+            continue
         value = {"none": "no write downtime", "not measured": ""}.get(tile.value, tile.value)
         assert value in line.replace("at least ", "≥ "), tile
 

@@ -5,8 +5,11 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.checks.end_state import as_of_run_end
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.core.errors import EXIT_DATA_LOSS, Bottleneck, Reason
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK, Bottleneck, Reason
+from confman_tui.core.text.numbers import clock_time
+from confman_tui.faults.statements import FaultNotUndone
 from confman_tui.faults.unsynced_report import FileLostData, UnsyncedDataLost
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -16,13 +19,13 @@ from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.html.rendering import render_html
-from confman_tui.presentation.printed_summary import MAX_LINES, brief_text, session_text
+from confman_tui.presentation.printed_summary import MAX_LINES, MAX_SESSION_LINES, brief_text, session_text
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.command import CommandResult
-from confman_tui.results.model import DrillRound, SeriesKind
+from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.timeline.between_runs import CHECK, ElectionBetweenRuns, RecoveryBetweenRuns
 from confman_tui.settings.faults.kinds import FaultKind
@@ -45,7 +48,22 @@ def search(*outcomes, stopped=True):
     return user_series(rates, kind=SeriesKind.CAPACITY, capacity=capacity, stopped_early=stopped)
 
 
+def clock(minute):
+    return clock_time(START + 60 * minute)
+
+
+def one_a_minute(parts):
+    """Give each scenario its own start and ID, as in a session."""
+    for minute, part in enumerate(parts):
+        if isinstance(part, ScenarioResult):
+            began = START + 60 * minute
+            moved = replace(part.outcome, started=began, ended=began + part.duration_s)
+            part = replace(part, outcome=moved, run_id=f"run-{minute}")
+        yield part
+
+
 def summary(*parts, findings=()):
+    parts = tuple(one_a_minute(parts))
     names = {node: f"node-{number}" for number, node in enumerate(NODES, 1)}
     return session_text(session_page(CommandResult(parts, findings, names)), "runs show", TERMINAL)
 
@@ -61,26 +79,54 @@ def test_a_long_session_fits_a_terminal():
     text = summary(*[run(500)] * 6, result(), drill(), search(TrialOutcome.SUSTAINED), findings=(between,))
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
-    assert text.startswith("▲ passed with warnings (stale reads in #8) · 9 runs, 2 elections in them\n")
-    assert re.findall(r"\n2 elections of one kind, the longest: (#\d), at [\d.]+ s: node-\d elected in term", text) == [
-        "#7"
-    ]
+    assert text.startswith("▲ passed with warnings (stale reads in 1 run) · 9 runs, 2 elections in them\n")
+    assert re.search(r"\n2 elections of one kind, the longest: \d\d:\d\d:\d\d: node-\d elected in term", text)
     assert "\nbetween runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
-    assert "write-10u #7 ✓ 88.0 34.1 110 1.62 ± 0.02 s 0" in unwrapped(text)
+    assert f"write-10u {clock(6)} ✓ 88.0 34.1 1.62 ± 0.02 s 0" in unwrapped(text)
     assert "\nfailed requests: 16 refused, 8 no leader\n" in text
-    assert "capacity of read-10u, stopped #9 ■ ≥ 100 3.00 9.00" in unwrapped(text)
+    assert f"capacity of read-10u, stopped {clock(0)} ■ ≥ 100 3.00" in unwrapped(text)
 
 
-def test_the_runs_after_a_hunt_are_numbered_after_those_before_it():
-    text = session_text(session_page(CommandResult((run(500), run(500))), earlier_runs=3), "", TERMINAL)
-    assert re.findall(r"#\d", text) == ["#4", "#5"]
+def test_each_kind_of_failure_has_one_line_that_points_to_a_run_with_that_failure():
+    lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
+    diverged = result(verification=Verification(acknowledged=9, checked=9, diverged=2))
+    slow = result(thresholds=(ThresholdOutcome("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 5e4, 1e5),))
+    text = summary(result(), *[lossy, diverged, slow] * 12)
+    assert len(text.splitlines()) <= MAX_SESSION_LINES
+    failures = re.findall(r"✗ (\S+) and 11 later runs: (\S+ \S+).*? `confman-tui runs show (\S+)`", unwrapped(text))
+    assert failures == [
+        (clock(1), "3 acknowledged", "run-1"),
+        (clock(2), "2 keys", "run-2"),
+        (clock(3), "threshold p99<50ms", "run-3"),
+    ]
+    assert text.count("runs show") == 3
+
+
+def test_long_sentences_give_way_last_and_no_kind_of_failure_does():
+    kinds = ("lost writes", "counters", "watches", "leases", "linearizability", "history", "reads")
+    failed = [Finding(kind, FindingStatus.FAILED, "a long story " * 40, brief=kind, exit_code=5) for kind in kinds]
+    text = summary(*(result(findings=(finding,)) for finding in failed))
+    assert len(text.splitlines()) <= MAX_SESSION_LINES
+    assert len(re.findall(r"runs show run-\d", unwrapped(text))) == len(kinds)
+
+
+@pytest.mark.parametrize("runs", [1, 3])
+def test_a_node_that_is_still_down_is_warned_of_once_with_its_command(runs):
+    still_down = FaultNotUndone(FaultKind.KILL, "start it yourself: etcd --name n2", nodes=NODES[1:2])
+    at_run_end = as_of_run_end(Finding.of_check("faults", FindingStatus.WARNING, still_down))
+    parts = tuple(one_a_minute([result(findings=(at_run_end,))] * runs))
+    command = CommandResult(parts, (Finding.of_statement(EXIT_OK, still_down),))
+    text = unwrapped(brief_text([session_page(command)] if runs > 1 else command_pages(command), "", TERMINAL))
+    assert (text.count("left down"), text.count("etcd --name n2")) == (1, 1)
+    restarted = CommandResult(parts)
+    assert "was left down" in brief_text([session_page(restarted)], "", TERMINAL)
 
 
 def test_a_session_of_any_length_keeps_its_violations_and_has_the_verdict_once():
     lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
     text = summary(lossy, *[run(500)] * 40, drill(replace(STALE, promised=True)))
     assert text.count("3 acknowledged writes lost") == 1
-    assert "reads of #42: not linearizable" in text
+    assert "not linearizable" in text
     assert text.startswith("✗ failed")
     assert text.count("✗ failed") == 1
 
@@ -89,16 +135,16 @@ def test_early_runs_that_did_not_fail_give_way_to_fit_a_terminal():
     lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
     bound = result(generator_bound=GeneratorBound(3, "a busy core", "fewer users"))
     text = summary(lossy, bound, *[run(500)] * 38)
-    shown = [int(number) for number in re.findall(r"(?m)^\S+ +#(\d+) ", text)]
+    shown = re.findall(r"(?m)^\S+ +(\d\d:\d\d:\d\d) ", text)
     assert len(text.splitlines()) == MAX_LINES
-    assert shown == [1, 2, *range(43 - len(shown), 41)]
-    assert f"\n{40 - len(shown)} earlier runs are not shown\n" in text
+    assert shown == [clock(minute) for minute in (0, 1, *range(42 - len(shown), 40))]
+    assert f"\n{40 - len(shown)} more: `confman-tui runs`\n" in text
 
 
-def test_the_note_on_think_time_does_not_cite_the_number_of_a_run_that_is_left_out():
+def test_the_note_on_think_time_does_not_cite_the_time_of_a_run_that_is_left_out():
     paced = result(elections=(), outages=())
     text = summary(paced, paced, *[run(500)] * 38)
-    assert "earlier runs are not shown" in text
+    assert " more: `confman-tui runs`" in text
     assert "· think time caps req/s in write-10u\n" in text
 
 
@@ -121,15 +167,15 @@ def test_the_details_are_those_of_the_headline():
         command = CommandResult(saved, findings)
         return session_page(command).head.badge.reason, command.id_to_show
 
-    assert headline_and_id(bound, bound, result()) == ("limited by this machine in #1, #2", "run-2")
-    assert headline_and_id(bound, lossy, bound) == ("3 writes lost in #2", "run-2")
+    assert headline_and_id(bound, bound, result()) == ("limited by this machine in 2 runs", "run-2")
+    assert headline_and_id(bound, lossy, bound) == ("3 writes lost in 1 run", "run-2")
     assert headline_and_id(bound, result(), findings=(outside,)) == ("keys lost", "run-2")
 
 
 def test_runs_share_the_line_of_a_common_warning():
     bound = [result(generator_bound=GeneratorBound(seconds, "a busy core", "fewer users")) for seconds in (3, 4)]
-    assert "\n▲ #1, #2: limited by this machine → try fewer users\n" in summary(*bound)
-    assert "\n▲ #1: limited by this machine for 3 s → " in summary(bound[0], result())
+    assert f"\n▲ {clock(0)}, {clock(1)}: limited by this machine → try fewer users\n" in summary(*bound)
+    assert f"\n▲ {clock(0)}: limited by this machine for 3 s → " in summary(bound[0], result())
 
 
 def test_a_warning_with_other_numbers_in_each_run_is_one_warning_that_keeps_them():
@@ -217,7 +263,7 @@ def test_a_drills_rounds_come_before_its_warning(ended):
         assert text.index("returned an overwritten value") > text.index("Rounds")
     for terminal in (TERMINAL, None):
         _, below_the_verdict = brief_text([page], "", terminal).split("\n\n", 1)
-        assert below_the_verdict.index("linearizable") > below_the_verdict.index("Rounds")
+        assert re.search("linearizable|stale", below_the_verdict).start() > below_the_verdict.index("Rounds")
 
 
 def test_a_drill_lists_only_the_elections_that_are_in_no_round_a_second_time():

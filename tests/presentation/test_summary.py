@@ -61,7 +61,7 @@ def drill(*checked, **changes):
 
 def test_a_result_has_the_verdict_then_its_numbers_then_failures_then_notes():
     hit = outcome(client_stall_s=1.7, stalled_users=10)
-    assert shown(result(outcome=hit, thresholds=(SLOW,)), width=80).splitlines()[:15] == [
+    assert shown(result(outcome=hit, thresholds=(SLOW,)), width=80).splitlines()[:14] == [
         "✗ failed (threshold failed) · p99 was 110 ms, 1.62 s write downtime, 0 lost",
         "",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
@@ -74,7 +74,6 @@ def test_a_result_has_the_verdict_then_its_numbers_then_failures_then_notes():
         "✗ threshold p99<50ms failed: 110 ms",
         "  → look at the graphs of the run's report (`confman-tui docs threshold failed`)",
         "· latency max 1,630 ms; 12 more failed",
-        "· think time caps this throughput → `confman-tui capacity` finds the limit",
         "",
         "What happened",
     ]
@@ -143,7 +142,7 @@ def test_what_was_not_observed_is_never_a_green_tile():
 def test_a_drill_has_the_same_layout():
     reason = ExitReason(0, "1 of 3 rounds could not be checked", "rounds not checked")
     lines = on_terminal(drill(True, True, False, reasons=(reason,)), load=result()).splitlines()
-    assert lines[0] == "▲ passed with warnings (rounds not checked) · 2 of 3 rounds checked"
+    assert lines[0] == "▲ passed with warnings (rounds not checked) · median write downtime 1.62 s"
     assert lines[2] == "Rounds, in seconds"
     assert "88.0 req/s, p50 34.1 ms, p99 110 ms" in unwrapped(" ".join(lines[: lines.index("", 2)]))
     assert lines[lines.index("", 2) + 1].startswith("▲ 1 of 3 rounds could not be checked → run the drill again")
@@ -305,7 +304,7 @@ def test_a_healthy_run_has_verdict_table_checks_and_files():
     assert lines[0] == "passed: 5 scenarios, p50 of write-10u 34.1 ms, read-10u 34.1 ms"
     assert [line.split()[0] for line in lines[2:8]] == ["scenario", *GROUPS["all"]]
     assert lines[8:] == [
-        "no write downtime · client stall 0.05 s · 0 of 6,600 acknowledged writes lost",
+        "no write downtime · 0 of 6,600 acknowledged writes lost",
         "",
         "· think time caps req/s in write-1u and write-10u",
         "files in results/ · demo cluster without fsync · details: --verbose",

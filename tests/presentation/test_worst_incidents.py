@@ -88,9 +88,9 @@ def test_a_session_lists_its_like_elections_once_as_the_longest():
     command = CommandResult((result("write-1u", elections=()), result(elections=elections(COUNT - 1))))
     text = unwrapped(session_text(session_page(command), "", Terminal(80)))
     assert "2 runs, 12 elections in them" in text
-    assert re.search(
-        r"12 elections of one kind, the longest: #2, at [\d.]+ s: \S+ elected in term 21 after 5.75 s", text
-    ), text
+    assert re.search(r"12 elections of one kind, the longest: [\d:]{8}: \S+ elected in term 21 after 5.75 s", text), (
+        text
+    )
     assert text.count("elected") == 1
 
 

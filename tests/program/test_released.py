@@ -125,7 +125,7 @@ def test_a_power_cut_an_isolation_a_watch_and_an_experiment_of_0_6_0(tmp_path, s
 
 def test_the_rounds_of_a_saved_power_cut_are_read(tmp_path, said):
     where = ("--output-dir", str(shutil.copytree(STORED / "results-7", tmp_path / "results")))
-    assert "1 of 1 rounds checked" in said("runs", "show", "drill", *where)
+    assert "(stale reads): write downtime 2.31 s\n" in said("runs", "show", "drill", *where)
 
 
 @pytest.mark.parametrize("folder", sorted(STORED.glob("results-*/runs")), ids=lambda folder: folder.parent.name)

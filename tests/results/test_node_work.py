@@ -9,7 +9,6 @@ from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind, LoggedEvent, RaftLibrary
 from confman_tui.measurement.outcome import OpeningSeconds
 from confman_tui.presentation.building.run_pages import scenarios_page
-from confman_tui.presentation.tables.node_work import snapshots_table
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.node_timings import node_timings_of
 from confman_tui.results.snapshots import NodeSnapshot, SnapshotLog
@@ -93,4 +92,6 @@ def test_the_seconds_with_the_leaders_snapshots_have_their_own_p99(tmp_path):
         NodeSnapshot(FOLLOWER, 3.5, None, False),
         NodeSnapshot(LEADER, 5.5, None, True),
     )
-    assert snapshots_table(saved).rows == [("with the leader's", "3", "90.0"), ("without", "3", "12.0")]
+    snapshots = saved.snapshots
+    assert (snapshots.seconds_with, snapshots.p99_with_us) == (3, 90_000)
+    assert (snapshots.seconds_without, snapshots.p99_without_us) == (3, 12_000)

@@ -248,7 +248,7 @@ def farewell(tmp_path, capsys, monkeypatch):
 def test_leaving_prints_the_summary_table(farewell):
     text = farewell(ran=True)
     assert text.startswith("✓ passed · 2 runs, 1 election in them\n")
-    assert re.findall(r"(?m)^(\S+) +(#\d) ✓", text) == [("read-1u", "#1"), ("write-10u", "#2")]
+    assert re.findall(r"(?m)^(\S+) +\d\d:\d\d:\d\d ✓", text) == ["read-1u", "write-10u"]
 
 
 @pytest.mark.parametrize("has_run", [True, False])
@@ -285,4 +285,4 @@ def test_at_80_columns_a_warning_leaves_room_for_downtime_stall_and_lost_writes(
     outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
     made = replace(made, outcome=outcome, elections=(election,), outages=outages_from_elections((election,)))
     said = fit_line(78, verdict.verdict_parts(headline_of(made), made.name, ThemeStyles(True)), gap=" · ").plain
-    assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · stall 23.39 s · 0 lost"
+    assert said.strip() == "■ write-10u passed (warnings) · stall 23.39 s · downtime 1.62 s · 0 lost"

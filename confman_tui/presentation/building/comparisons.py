@@ -12,6 +12,7 @@ from dataclasses import replace
 
 import msgspec
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import remark_fields
@@ -22,6 +23,7 @@ from confman_tui.presentation.tables.comparison_overview import TONES, overview_
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.answer import factor_text, overall_answer
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
+from confman_tui.results.comparison.metrics import CLIENT_STALL
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, UncomparedRows
 from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
@@ -181,8 +183,16 @@ def _advice_on_failed_run(comparisons: Sequence[RunComparison]) -> Advice:
     return ON_FAILED_RUN
 
 
+def _is_negligible_stall(row: MetricComparison) -> bool:
+    """Return whether the row has only the slowest requests of runs without a stall, and no verdict rests on it."""
+    if row.metric.name != CLIENT_STALL.name or row.verdict in (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE):
+        return False
+    return all(ClientStall(seconds, 0).is_negligible for seconds in (*row.old_values, *row.new_values))
+
+
 def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
+    comparison = replace(comparison, metrics=tuple(row for row in comparison.metrics if not _is_negligible_stall(row)))
     rows = []
     for row in comparison.metrics:
         old, new = words.value_texts(row)

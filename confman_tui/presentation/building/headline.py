@@ -46,7 +46,7 @@ from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.series_text import series_headline_metrics
-from confman_tui.results.shown_stall import leading_stall
+from confman_tui.results.shown_stall import leading_stall, shown_stall
 from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.thresholds.text import current_value_text, metric_text
@@ -90,16 +90,22 @@ def stall_lead(results: Sequence[AnyResult]) -> tuple[Phrase, ...]:
     stall = leading_stall(results)
     if stall is None:
         return ()
-    return (Phrase(Topic.LONG_STALL, f"client stall {stall.seconds_text} s", f"stall {stall.seconds_text} s"),)
+    short = f"stall {stall.seconds_text} s"
+    if stall != shown_stall(results) and any(run.warmup_s for result in results for run in runs_in(result)):
+        short += " in the warm-up"
+    return (Phrase(Topic.LONG_STALL, f"client {short}", short),)
 
 
 def _stall_first(phrases: Sequence[Phrase], tiles: Sequence[Tile], lead: Sequence[Phrase]) -> tuple[Phrase, ...]:
-    """Move the phrase of the stall's tile to the front, if the stall is the ``lead``."""
+    """Put the stall in front if it is the ``lead``: as its tile words it, unless that has only the measured time."""
     if not lead:
         return tuple(phrases)
-    of_stall = [tile.phrase for tile in tiles if tile.phrase and tile.phrase.topic is Topic.CLIENT_STALL]
-    others = [phrase for phrase in phrases if all(phrase.text != moved.text for moved in of_stall)]
-    return (*(phrase._replace(topic=Topic.LONG_STALL) for phrase in of_stall), *others)
+    (stall,) = lead
+    for tile in tiles:
+        if tile.phrase is not None and tile.phrase.short == stall.text:
+            others = [phrase for phrase in phrases if phrase.text != tile.phrase.text]
+            return (tile.phrase._replace(topic=Topic.LONG_STALL), *others)
+    return (stall, *phrases)
 
 
 def headline_of(result: AnyResult) -> Headline:
@@ -261,15 +267,15 @@ def _drill_headline(drill: DrillResult) -> Headline:
         speed = ", ".join(filter(None, _speed_texts([throughput, latency], drill.load)))
         tiles = [*impact, replace(throughput, fact=speed), _not_a_fact(latency)]
     of_stall = stall_lead([drill])
+    of_rounds = tuple(_downtime_of_rounds(drill))
     head = Headline(
         badge_of(verdict, tiles),
         subject_of(verdict, ""),
         tuple(tiles),
         _stall_first([progress, *phrases, *_failed_checks(verdict, [drill])], tiles, of_stall),
-        lead=(*of_stall, *_downtime_of_rounds(drill)),
+        lead=(*of_stall, *of_rounds),
     )
-    are_all_checked = bool(drill.rounds) and len(downtimes(drill.rounds)) == drill.rounds[0].total
-    if not are_all_checked:
+    if drill.stopped or not of_rounds:
         head = replace(head, subject=subject_of(verdict, progress.text))
     elif drill.is_rolling_restart:
         head = replace(head, circumstances=(progress.text,))

@@ -126,11 +126,9 @@ def _remarks(command: CommandResult, parts: Sequence[_SessionPart], names: NodeN
     of_runs += logged_errors_notes(command.runs, names)
     failures_by_kind: dict[tuple[str, Status], list[tuple[str, Remark]]] = {}
     for began, result, page in parts:
-        for remark in page.warnings:
-            if remark.is_failure:
-                failures_by_kind.setdefault((remark.kind, remark.status), []).append((began, remark))
-            else:
-                of_runs += of_run(began, [remark])
+        of_runs += of_run(began, [remark for remark in page.warnings if not remark.is_failure])
+        for kind, failure in _first_failure_by_kind(page).items():
+            failures_by_kind.setdefault(kind, []).append((began, failure))
         if isinstance(result, ScenarioResult):
             notes = [*changed_load_remarks(result), *stuck_node_notes(result, names), *redirect_remarks(result)]
             of_runs += of_run(began, [*notes, *busy_applying_remarks(result, names)])
@@ -138,6 +136,14 @@ def _remarks(command: CommandResult, parts: Sequence[_SessionPart], names: NodeN
         of_runs += pace_remarks(command.scenarios, _names_of_scenarios(command))
     failures = [_one_of_its_kind(occurrences, output_dir) for occurrences in failures_by_kind.values()]
     return [*failures, *without_past_absences(of_runs, of_command), *of_command]
+
+
+def _first_failure_by_kind(page: ResultPage) -> dict[tuple[str, Status], Remark]:
+    failures: dict[tuple[str, Status], Remark] = {}
+    for remark in page.warnings:
+        if remark.is_failure:
+            failures.setdefault((remark.kind, remark.status), remark)
+    return failures
 
 
 def _names_of_scenarios(command: CommandResult) -> list[str]:
@@ -148,7 +154,7 @@ def _names_of_scenarios(command: CommandResult) -> list[str]:
 def _one_of_its_kind(occurrences: Sequence[tuple[str, Remark]], output_dir: Path) -> Remark:
     """Return the first of the (start time, failure) pairs of one kind, with the command that shows its run."""
     began, first = occurrences[0]
-    other_runs = len({other for other, _ in occurrences}) - 1
+    other_runs = len(occurrences) - 1
     where = f"{began} and {counted(other_runs, 'later run')}" if other_runs else began
     failure = replace(first, where=where, evidence=Evidence(), example=NO_TABLE, consequences=())
     if not first.run_id:

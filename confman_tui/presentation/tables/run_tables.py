@@ -254,6 +254,8 @@ def wrong_keys_table(v: Verification | None, name_of: NodeNames = NO_NAMES) -> T
     rows = [_wrong_key_row(key, name_of) for key in v.broken[:_MAX_WRONG_KEYS]]
     left_out = max(len(v.broken), v.lost + v.diverged + v.phantom) - len(rows)
     notes = [f"{left_out:,} more; the run's _lost.csv lists up to 1,000."] if left_out else []
+    if v.late:
+        notes.append(f"{counted(v.late, 'rejected write')} appeared only after the run's read-back.")
     return Table.of_pairs("Wrong keys", *rows, notes=notes)
 
 

@@ -52,6 +52,8 @@ class ElectionBetweenRuns(IncidentBetweenRuns, frozen=True):
 class RecoveryBetweenRuns(Note, frozen=True):
     kind = "recovery"
     seconds: float
+    has_caught_up: bool = True
+    """Whether the node was seen to catch up, and not only to follow the leader."""
 
 
 class RestartBetweenRuns(Note, frozen=True):
@@ -126,7 +128,8 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
         known_recoveries.update((recovery.node, recovery.at) for recovery in run.returns)
     for recovery in timeline.recoveries:
         if (recovery.node, recovery.at) not in known_recoveries and recovery.total_s is not None:
-            yield recovery.at, RecoveryBetweenRuns(nodes=(recovery.node,), seconds=recovery.total_s)
+            has_caught_up = recovery.caught_up_s is not None
+            yield recovery.at, RecoveryBetweenRuns(recovery.total_s, has_caught_up, nodes=(recovery.node,))
 
 
 def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) -> list[tuple[Election, str]]:

@@ -48,7 +48,9 @@ def findings_on_cluster(run: ScenarioRun, history: RunHistory, members: list[Sta
     ``members`` are the `unexplained_member_problems` at the end of the load and after the checks."""
     assert run.outcome is not None
     of_nodes = filter(None, _findings_on_nodes(run, history.started, history.ended, run.clock(), members))
-    findings = with_end_of_last_outage(map(as_of_run_end, of_nodes), run, history.ended)
+    recoveries = recoveries_of(run)
+    at_run_end = (with_unproven_recoveries(as_of_run_end(finding), recoveries) for finding in of_nodes)
+    findings = with_end_of_last_outage(at_run_end, run, history.ended)
     of_load = (
         _observation_finding(run.cluster, run, history),
         _long_outage_finding(run, history.ended, run.cluster.monitor.facts.usual_election_s),
@@ -67,8 +69,6 @@ def _findings_on_nodes(
     absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
     relapses, other_absences = run.faults.relapses_among(absences)
     of_faults = run.faults.finding(run.timeline.elections, relapses)
-    if of_faults is not None:
-        of_faults = with_unproven_recoveries(of_faults, recoveries_of(run))
     if run.has_made_no_progress:
         # The progress check has ended the run. Its finding already explains the unfinished faults, the absent nodes and
         # the missing writes.

@@ -14,8 +14,8 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.model import NodeMetrics, ReadRole, ScenarioResult, Trend, read_role_of
 from confman_tui.results.reasons.own_findings import INTERRUPTION
-from confman_tui.results.timeline.evidence import with_evidence_of_timeline
 from confman_tui.results.timeline.node_times import node_times
+from confman_tui.results.timeline.stalls_and_stuck_nodes import with_evidence_of_timeline
 from confman_tui.session.saving.run_gaps import with_what_gaps_can_hide
 from confman_tui.session.saving.run_identity import saved_parameters_of
 from confman_tui.session.saving.run_recorder import ScenarioRun

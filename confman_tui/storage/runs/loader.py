@@ -13,8 +13,8 @@ from confman_tui.faults.report import with_unproven_recoveries
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
-from confman_tui.results.timeline.evidence import lacks_evidence, with_evidence_of_timeline
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.stalls_and_stuck_nodes import lacks_evidence, with_evidence_of_timeline
 from confman_tui.storage.files.event_lines import EventLines
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline

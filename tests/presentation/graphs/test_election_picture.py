@@ -107,17 +107,25 @@ def test_only_downtime_and_stall_are_outside_the_phases_and_the_list():
 def test_a_stall_that_outlasts_the_downtime_comes_first_and_is_not_drawn_as_success():
     election = plain_election(client_stall_s=7.06, stalled_users=10, stuck_writes=10, stuck_s=7.0, stuck_on=OTHER)
     picture = picture_of(election)
-    assert picture.explanation.startswith("10 writes were stalled for 7.0 s on other. ")
+    assert picture.explanation.startswith("Earlier writes hung on other after new ones succeeded. ")
     assert "Main delay" not in picture.explanation
-    assert states(election)["writes"] == ["writes succeed", "write downtime", "client stall"]
+    assert states(election)["writes"] == ["writes succeed", "write downtime", "client stall", "writes succeed"]
     assert "client stall" in [label for _, label in draw_election(picture).legend]
 
 
 def test_a_long_stall_without_stalled_writes_gets_no_cause():
     election = plain_election(client_stall_s=7.06, stalled_users=10)
     assert "stalled" not in picture_of(election).explanation
-    assert states(election)["writes"][-1] == "client stall"
-    assert states(plain_election(client_stall_s=1.6, stalled_users=10))["writes"][-1] == "writes succeed"
+    assert "client stall" in states(election)["writes"]
+    assert "client stall" not in states(plain_election(client_stall_s=1.6, stalled_users=10))["writes"]
+
+
+@pytest.mark.parametrize("stall_s", [2.2, 7.06])
+def test_the_time_axis_includes_the_stall_but_no_node_is_drawn_beyond_its_events(stall_s):
+    picture = picture_of(plain_election(client_stall_s=stall_s, stalled_users=10))
+    *of_nodes, of_writes = picture.lanes
+    assert stall_s < picture.end_s == of_writes.spans[-1].end_s
+    assert {lane.spans[-1].end_s for lane in of_nodes} == {picture_of(plain_election()).end_s}
 
 
 def test_an_election_of_an_early_release_has_its_steps_in_the_list():

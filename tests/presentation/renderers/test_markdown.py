@@ -23,7 +23,7 @@ def test_a_run_in_short(tmp_path):
     text = render_markdown([saved_page(load_run_data(keep(tmp_path, "one", label="before the fix")))])
     assert text.startswith("## **✅ passed**\n"), "the tiles have the numbers"
     assert "\nwrite-10u (before the fix) · " in text
-    for words in ("| Write downtime | ⚠️ **2.34 ± ", "| p99 |", "### Elections", "### Writes, read", "req/s"):
+    for words in ("| Write downtime | ⚠️ **2.34 ± ", "| p99 |", "### Elections", "durability passed", "req/s"):
         assert words in text
     assert len(text.encode()) < 10_000
 

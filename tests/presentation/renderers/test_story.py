@@ -166,7 +166,7 @@ def test_a_report_names_a_stall_and_draws_how_long_requests_waited(minute):
     assert max(point[1] for point in oldest.points if point) == pytest.approx(7000, abs=10)
     assert {point[1] for point in failed.points} == {7000}
     throughput, latency, *_ = (draw_graph(*one) for one in time_charts(data).graphs)
-    assert all(">10 users stalled, 7.01 s</text>" in chart.svg for chart in (throughput, latency))
+    assert all(">client stall 7.01 s</text>" in chart.svg for chart in (throughput, latency))
     assert {"oldest open request", "failed: timeout", "stall (shaded)"} <= {word for _, word in latency.legend}
 
 

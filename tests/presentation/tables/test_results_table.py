@@ -1,5 +1,8 @@
 """What a person reads at the end."""
 
+import re
+from dataclasses import replace
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -12,7 +15,7 @@ from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.outcome import NodeOutcome
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
-from confman_tui.presentation.tables.run_tables import node_requests_table, verification_table
+from confman_tui.presentation.tables.run_tables import latency_table, node_requests_table
 from confman_tui.results.model import Trend
 from confman_tui.settings.scenarios import Routing
 from confman_tui.wording.verdicts import run_note
@@ -48,12 +51,6 @@ def test_the_table_of_a_series():
         "refused    -     (not recorded)         8      -     -",
         "no leader  -     (not recorded)         4      -     -",
         "8 × connection refused",
-        "",
-        "Writes, read back",
-        "acknowledged   1,320",
-        "read back      1,320 keys in 2.50 s",
-        "rejected       8",
-        "indeterminate  4, 1 applied",
         "",
         "What happened",
         "write-10u, 5.00 s  kill 127.0.0.1:6100 (drill)",
@@ -136,19 +133,29 @@ def test_think_time_or_a_fixed_rate_has_no_peak():
 
 def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     """Otherwise "1,742 acknowledged" stands beside 1,735 writes that succeeded."""
-    verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
+    verified = Verification(acknowledged=1742, refused=123, checked=1865, by_probe=7, nodes=3, nodes_read=3)
     outcome = result_samples.outcome(writes_ok=1735)
-    table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified)))
-    assert "0 lost of 1,735 acknowledged writes" in table
-    assert "probe writes 7 acknowledged" in table
-    assert table.count("probe") == 1
-    assert "1,742 ack" not in table
-    assert "warm-up" not in table
+    text = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified)))
+    assert "0 of 1,735 acknowledged writes lost" in text
+    assert "read back 1,735 acknowledged writes and 7 probe writes from 3 of 3 nodes" in text
+    assert not re.search("1,742|123|warm-up", text)
     outcome = result_samples.outcome(writes_ok=1700)
-    table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)))
-    assert "0 lost of 1,700 acknowledged writes" in table
-    page = scenarios_page([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
-    assert any(("acknowledged", "1,700 + 35 warm-up") in one.table.rows for one in page.sections)
+    text = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)))
+    assert "read back 1,700 acknowledged writes, 7 probe writes and 35 warm-up writes from" in text
+
+
+@pytest.mark.parametrize("lost", [0, 2])
+def test_a_suite_counts_the_seeded_keys_once_although_each_run_reads_them_back(lost):
+    verified = Verification(acknowledged=1320, checked=1320, seeded=100, nodes=3, nodes_read=3)
+    runs = [result_samples.result(name, verification=verified) for name in "abcd"]
+    runs.append(result_samples.result("e", verification=replace(verified, lost=lost)))
+    assert "6,600 acknowledged writes and 100 seeded keys" in unwrapped(in_pipe(*runs))
+
+
+def test_a_percentile_that_can_only_be_the_maximum_is_left_out():
+    table = latency_table(result_samples.result(outcome=result_samples.outcome(writes_ok=602)))
+    assert [label for label, _ in table.rows] == ["p50", "p90", "p95", "p99", "max"]
+    assert not table.notes
 
 
 @pytest.mark.parametrize("trend", [None, Trend(300.0, 700.0)])
@@ -222,7 +229,7 @@ def test_each_tier_is_named():
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, phantom=3, late=1),
-            "3 (refused, but there; 1 late)",
+            "1 rejected write appeared only after the run's read-back",
         ),
         (None, "· writes not verified"),
     ],
@@ -314,12 +321,12 @@ def test_redirects_that_led_away_are_named_with_their_target():
     assert "redirected to none" not in in_pipe(result_samples.result())
 
 
-def test_fewer_keys_than_writes_are_explained_by_the_overwrites_of_the_warm_up():
-    verified = Verification(acknowledged=300, checked=216, seeded=100)
-    rows = dict(verification_table(verified, in_warmup=100).rows)
-    assert rows["acknowledged"] == "200 + 100 warm-up overwrites"
-    assert rows["read back"].startswith("216 keys (the last write of each)")
-    assert rows["seeded keys"] == "100 also read back"
+def test_the_read_back_is_one_sentence_whose_counts_are_those_of_the_run():
+    verified = Verification(acknowledged=300, refused=123, checked=216, seeded=100, nodes_read=3, nodes=3)
+    run = result_samples.result(verification=verified, warmup_s=2.0, outcome=result_samples.outcome(writes_ok=200))
+    text = unwrapped(in_pipe(run))
+    assert "216 keys of 200 acknowledged writes, 100 warm-up writes and 100 seeded keys from 3 of 3 nodes" in text
+    assert "123" not in text, "the rejected attempts are not the run's failed requests"
 
 
 def test_the_throughput_of_a_node_is_over_the_measured_window():

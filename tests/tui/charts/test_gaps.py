@@ -61,7 +61,7 @@ def test_a_stall_is_a_band_with_its_name_and_length():
     (stall,) = history.timeline.waits.stalls
     assert (stall.start - BEGIN, stall.end - BEGIN) == pytest.approx((4, 11), abs=0.15)
     lines = drawn(history)
-    assert " 10 users stalled, 7.01 s " in lines[3]
+    assert " client stall 7.01 s " in lines[3]
     band = [at - MARGIN for at, glyph in enumerate(lines[5]) if glyph in "░▒"]
     assert band == list(range(35, 70))
     assert reasons(history)[6:15] == [None, GapReason.DOWNTIME, *[GapReason.STALL] * 6, None]
@@ -104,7 +104,7 @@ def test_a_load_without_a_stall_has_no_band(latency_s):
 def test_a_short_stall_is_drawn_where_it_was(since):
     (stall,) = history_of(samples_of_users(BEGIN, 8, hanging(since, since + 0.2, 1.2, None))).timeline.waits.stalls
     assert (stall.start - BEGIN, stall.end - BEGIN) == pytest.approx((since, since + 1.25), abs=0.1)
-    assert stall.text == "10 users stalled, 1.20 s"
+    assert stall.text == "client stall 1.20 s"
 
 
 def test_think_time_is_no_load_and_a_slow_response_is_not():

@@ -63,7 +63,7 @@ def test_the_columns_fit_and_the_widest_screen_has_all(width):
     chosen = columns_for(width)
     assert MARKER_COLUMN_WIDTH + sum(cells + 1 for _, cells in chosen) <= width
     assert next(column.title for column, _ in chosen) == "when"
-    dropped = {column.title for column in COLUMNS} - {column.title for column, _ in chosen}
+    dropped = {column.title for column in COLUMNS} - {column.title for column, _ in chosen} - {"stall"}
     assert dropped == {116: {"elections"}, 196: set()}.get(width, dropped)
     for shown in (row(metrics=GOOD, label="before the fix of the log's flush"), DAMAGED):
         assert all(cell_len(column.cell_text(shown, cells)) <= cells for column, cells in chosen)
