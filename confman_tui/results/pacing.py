@@ -34,8 +34,12 @@ def pace_text(results: Sequence[ScenarioResult], labels: Sequence[str]) -> str:
     return "; ".join(f"{pacer} caps req/s in {name_list(paced)}" for pacer, paced in labels_by_pacer.items())
 
 
-def _was_held_up(run: ScenarioResult) -> bool:
-    """Return whether the cluster has cost throughput too: a slow node did, or users were stalled for long."""
+def was_held_up(result: ScenarioResult) -> bool:
+    """Return whether the cluster has cost throughput in any repeat: a slow node did, or users were stalled for long."""
+    return any(map(_was_run_held_up, runs_in(result)))
+
+
+def _was_run_held_up(run: ScenarioResult) -> bool:
     if any(slow.p50 is not None for slow in slow_nodes(run)):
         return True
     stall_s = run.stall.seconds if run.stall is not None and run.stall.users else 0.0
@@ -56,7 +60,7 @@ def pacer_of(result: ScenarioResult) -> str:
         return ""
     seconds_per_request = result.mean_users / rps
     is_paced = _think_time_s(result, seconds_per_request) >= _MIN_SHARE_OF_TIME_THINKING * seconds_per_request
-    return THINK_TIME if is_paced and not any(map(_was_held_up, runs_in(result))) else ""
+    return THINK_TIME if is_paced and not was_held_up(result) else ""
 
 
 def _think_time_s(result: ScenarioResult, seconds_per_request: float) -> float:

@@ -400,7 +400,8 @@ def test_the_third_note_names_the_qualifiers_that_have_no_room():
 
 def test_a_note_that_qualifies_a_number_comes_before_an_observation():
     unserved = tuple(NodeAvailability(node, 4.3, 1, Basis.POLLS) for node in NODES)
-    text = shown(result(availability=unserved, verification=None, longest_failure_s=7.0))
+    short_downtime = (election(without_writes_s=1.0),)
+    text = shown(result(availability=unserved, verification=None, longest_failure_s=7.0, elections=short_downtime))
     assert all(words in text for words in ("writes not verified", "12 more waited", "think time caps"))
     assert "did not respond" not in text
 

@@ -285,4 +285,4 @@ def test_at_80_columns_a_warning_leaves_room_for_downtime_stall_and_lost_writes(
     outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
     made = replace(made, outcome=outcome, elections=(election,), outages=outages_from_elections((election,)))
     said = fit_line(78, verdict.verdict_parts(headline_of(made), made.name, ThemeStyles(True)), gap=" · ").plain
-    assert said.strip() == "■ write-10u passed (warnings) · stall 23.39 s · downtime 1.62 s · 0 lost"
+    assert said.strip() == "■ write-10u passed (warnings) · stall 23.39 s · 1.62 s write downtime · 0 lost"

@@ -72,9 +72,20 @@ async def test_the_downtime_is_once_in_the_picture_and_once_in_the_verdict_line(
         assert count_by_place(board, r"1\.62|1\.6s") == (1, 1, 0)
         assert count_by_place(board, r"1\.73")[1:] == (1, 0)
         assert "0 lost" in verdict_line(board)
-        assert "write-10u: paced by think time; z finds the limit" in board.text()
         for usual in ("generator", "polling every", "tier small", "durability passed", "ready"):
             assert usual not in board.text()
+
+
+@pytest.mark.heavy
+@SIZES
+@pytest.mark.parametrize("was_stalled", [False, True])
+async def test_think_time_is_named_unless_the_users_were_stalled_for_long(tmp_path, size, was_stalled):
+    async with open_screen(tmp_path, size, found=False) as board:
+        await board.play(story.election_run(START))
+        await end_run(
+            board, killed_run() if was_stalled else story.result("write-10u", 10, START + 46, END, requests=1600)
+        )
+        assert ("think time; z finds the limit" in board.text()) is not was_stalled
 
 
 @pytest.mark.parametrize("name", ["write-10u", "a-locustfile-with-a-very-long-name-indeed"])
@@ -215,3 +226,20 @@ def test_the_palette_finds_a_command_by_the_word_that_people_type(typed, action)
 def test_each_command_has_synonyms():
     named = {action.id for action in ACTIONS if not action.id.startswith("run.")} - {"palette"}
     assert named <= set(SYNONYMS) <= named | set(REPLAY_KEYS.by_id)
+
+
+@pytest.mark.heavy
+async def test_the_details_begin_with_what_happened_and_one_key_opens_the_other_tables(tmp_path):
+    async with open_screen(tmp_path, (200, 100)) as board:
+        await end_run(board, killed_run())
+        await board.app.push_screen(
+            DetailsDialog(board.app.state.rows["write-10u"], board.app.state.names, board.app.renderer)
+        )
+        await board.drawn()
+        folded = board.text()
+        await board.pilot.press("enter")
+        await board.drawn()
+        unfolded = board.text()
+    assert "What happened" in folded
+    assert "enter shows the other tables" in folded
+    assert ("Latency in ms" in folded, "Latency in ms" in unfolded) == (False, True)

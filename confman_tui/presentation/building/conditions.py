@@ -160,7 +160,8 @@ def caveats_of(data: RunData) -> list[str]:
         caveats.append("the demo cluster shows how elections behave, not how fast Confman is")
     if nodes and data.kind is not RunKind.WATCH and all(_hostname(node) in _LOOPBACK_HOSTS for node in nodes):
         caveats.append("nodes and load shared one machine: they competed for CPU")
-    if result is not None and len(result.repeats) < 2:
+    # a drill, an experiment and a hunt take no --repeat
+    if data.kind is RunKind.SCENARIO and result is not None and len(result.repeats) < 2:
         caveats.append("a single run does not show run-to-run variance: use --repeat 5")
     return caveats
 

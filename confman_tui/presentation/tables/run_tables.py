@@ -15,6 +15,7 @@ from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import (
     UNKNOWN_TEXT,
     count,
+    counted,
     exact_per_cent,
     format_target_rate,
     milliseconds,
@@ -187,7 +188,9 @@ def node_requests_table(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -
     outcome = result.outcome
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name_of)
-    notes = read_outage_texts(result.availability, outcome.reads_ok > 0, name_of)
+    faulted_nodes = {fault.node for fault in result.faults}  # the other nodes have a note on the page
+    of_faulted = [availability for availability in result.availability if availability.node in faulted_nodes]
+    notes = read_outage_texts(of_faulted, outcome.reads_ok > 0, name_of)
     if outcome.redirected:
         notes.append("A request that was redirected counts for the node that it was sent to first.")
     return _request_metrics_table("node", [(name_of(node.node), node) for node in outcome.by_node], outcome, notes)

@@ -12,6 +12,7 @@ from confman_tui.measurement.failure_groups import FailureGroup, FailureTally
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
+from confman_tui.results.pacing import was_held_up
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
@@ -149,19 +150,21 @@ class Row:
 
     @property
     def is_paced_by_think_time(self) -> bool:
-        """Whether the users spend most of their time in think time, so that throughput is not the cluster's limit."""
+        """Whether the users spend most of their time in think time, and the cluster has not held them up."""
         if self.rate is not None or self.generator_bound is not None:
             return False
         if self.result is not None:
             users = self.result.mean_users
             rps = self.result.outcome.rps
+            is_held_up = was_held_up(self.result)
         elif (sample := self.last_sample) is not None:
             users = sample.users
             rps = sample.rps
+            is_held_up = sample.still_stalled > 0
         else:
             return False
         thinking_users = rps * fmean(self.scenario.wait_s)  # Little's law
-        return thinking_users > users / 2
+        return thinking_users > users / 2 and not is_held_up
 
     @property
     def failure_groups(self) -> tuple[FailureGroup, ...]:

@@ -43,7 +43,6 @@ def test_the_table_of_a_series():
         "1.62 ± 0.02 s write downtime · 0 of 1,320 acknowledged writes lost",
         "1 election (killed by the drill)",
         "",
-        "· think time caps req/s in write-10u",
         "✓ durability passed: 0 lost of 1,320 acknowledged writes",
         "",
         "Failed requests, write-10u",
