@@ -83,7 +83,7 @@ def drill(screen: TerminalProgram, target: Path) -> None:
     screen.press("\r")
     rounds = screen.home / "results" / "small-drill.json"
     wait_for(rounds.exists, screen.said, deadline_s=180.0)
-    screen.wait_shows("rounds checked")
+    screen.wait_shows("Rounds, in seconds")
     time.sleep(1.0)
     picture(screen, target)
     screen.press(ESCAPE)

@@ -39,7 +39,8 @@ def program_with_bugs(arguments, home):
         yield program
         assert program.wait_end() == EXIT_CRASH, program.said()
         (saved,) = (home / "results").glob("traceback-*.txt")
-        assert f"this is a bug in confman-tui; the traceback is in {saved}" in printed_by(program)
+        assert "this is a bug in confman-tui; the traceback is in" in printed_by(program)
+        assert str(saved) in printed_by(program), printed_by(program)
         assert saved.read_text().endswith("KeyError\n")
         assert "hunter2" not in saved.read_text()
         assert not program.shows("hunter2", "Traceback")

@@ -188,6 +188,7 @@ def test_a_run_that_lost_its_workers_gives_the_code_of_that(is_hurried, tmp_path
             else:
                 assert screen.summary("write-10u")["invalid"].startswith("worker-")
                 assert screen.leave() == EXIT_WORKER_FAILED
-                assert screen.shows("exit code 7: write-10u: the results are invalid: worker-")
+                assert screen.shows("the results are invalid: worker-")
+                assert screen.shows("exit code 7: write-10u: ")
         finally:
             screen.end()

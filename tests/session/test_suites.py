@@ -272,7 +272,7 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
         await suite
     text = session_text(session_page(session.result), "", PLAIN)
     assert ("3 runs, 1 election in them\n" if is_killed else "\nno leader change in these runs\n") in text
-    assert bool(re.search(r"\n#2, at 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
+    assert bool(re.search(r"\n\d\d:\d\d:\d\d: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
 
 
 async def test_the_summary_after_a_second_suite_has_the_verdict_and_then_the_comparison(store, capsys):

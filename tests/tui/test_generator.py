@@ -169,7 +169,9 @@ async def test_the_details_say_why_and_the_means(tmp_path):
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(*started(now), ScenarioEnded(result))
         board.app.open_row(board.app.state.row("read-10u"))
-        await until(lambda: "Generator and nodes" in board.text(), "the dialog")
+        await until(lambda: "the other tables" in board.text(), "the dialog")
+        await board.press("enter")
+        await until(lambda: "Generator and nodes" in board.text(), "the other tables")
         await board.pilot.pause()
         words = " ".join(board.text().split())
         for part in (

@@ -276,7 +276,7 @@ async def test_e_starts_the_drill_and_v_shows_it(tmp_path):
         assert isinstance(board.app.screen, RoundsDialog), "the verdict opens by itself"
         await board.drawn()
         text = board.text()
-        assert "passed · 2 of 3 rounds checked" in text
+        assert "passed · median write downtime 1.62 s; 2 of 3 rounds" in text
         assert "inconclusive: too few writes" in text
         await board.press("escape", "v")
         assert isinstance(board.app.screen, RoundsDialog)
@@ -444,9 +444,11 @@ async def test_enter_opens_the_details_of_a_row(tmp_path):
         assert isinstance(board.app.screen, DetailsDialog)
         await board.drawn()
         text = board.text()
-        assert "p99.99" in text
         assert "of 3,088" in text
         assert "latency histogram" in text
+        await board.press("enter")
+        percentiles = re.findall(r"(?m)^ *│  (p[\d.]+|max) ", board.text())
+        assert percentiles == ["p50", "p90", "p95", "p99", "max"], "of 612 requests, p99.9 can only be the maximum"
         await board.press("escape", "down", "enter")
         text = board.text()
         assert "refused" in text

@@ -142,6 +142,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
         assert any("45 never sent" in line.text for line in board.app.state.log.lines)
         board.app.open_row(board.app.state.row("write-10u"))
         await board.pilot.pause()
+        await board.press("enter")
         assert re.search(r"p99 +120 +12\.3 ", board.text()), "from when it was due, and from when it was sent"
         await board.press("c")
         text = board.app.clipboard

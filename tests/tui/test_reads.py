@@ -35,7 +35,9 @@ async def test_the_details_show_each_node_s_rate_and_percentiles(tmp_path):
         begun = ScenarioStarted("read-10u", now, 10, 15.0, 100, 1024, reads=ReadRouting.FOLLOWERS)
         await board.emit(PhaseChanged(Phase.RUNNING, now), begun, ScenarioEnded(result))
         board.app.open_row(board.app.state.row("read-10u"))
-        await until(lambda: "Requests per node" in board.text(), "the dialog")
+        await until(lambda: "the other tables" in board.text(), "the dialog")
+        await board.press("enter")
+        await until(lambda: "Requests per node" in board.text(), "the other tables")
         await board.pilot.pause()
         text = board.text()
         assert "reads from" in text

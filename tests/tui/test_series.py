@@ -256,6 +256,7 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path)
         board.app.open_row(board.app.state.row("read-10u"))
         await board.pilot.pause()
         assert isinstance(board.app.screen, DetailsDialog)
+        await board.press("enter")
         text = board.text()
         assert "first 2.0 s  the rest" in text
         assert re.search(r"50\.0 +88\.0", text)

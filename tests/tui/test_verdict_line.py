@@ -29,7 +29,8 @@ async def test_the_line_follows_the_latest_incident(tmp_path):
         kill = replace(kill, origin=start + 2, client_stall_s=7.23, stalled_users=10)
         outage = events.WindowClosed(WriteWindow(start + 2, start + 3.62, 0.02))
         line = await line_after(board, outage, events.ElectionMeasured(kill))
-        assert "write downtime 1.62 s · client stall 7.23 s" in line
+        assert line.startswith("client stall 7.23 s · ")
+        assert "write downtime 1.62 s" in line
 
         steps = dict.fromkeys(("lost_s", "claim_s", "serving_s", "agree_s", "first_write_s"), 0.05)
         handover = replace(kill, origin=start + 6, events=(), without_writes_s=None, has_others_stall=True, **steps)
@@ -38,4 +39,4 @@ async def test_the_line_follows_the_latest_incident(tmp_path):
         assert "elected 0.05 s · no write downtime · lost" in line
 
         line = await line_after(board, events.WindowClosed(WriteWindow(start + 30, start + 30.8, 0.02)))
-        assert line.startswith("so far · write downtime max 1.62 s · client stall max 7.23 s")
+        assert line.startswith("so far · client stall max 7.23 s · write downtime max 1.62 s")

@@ -34,7 +34,7 @@ from confman_tui.presentation.building.tiles import (
     p50_text,
     speed_tiles,
 )
-from confman_tui.presentation.first_line import SEPARATOR
+from confman_tui.presentation.first_line import SEPARATOR, first_line
 from confman_tui.presentation.page import MAX_FIRST_LINE_WIDTH, Badge, Headline, Tile, Tone
 from confman_tui.results import lower_bounds
 from confman_tui.results.capacity import Capacity, TrialOutcome
@@ -275,12 +275,12 @@ def _drill_headline(drill: DrillResult) -> Headline:
         _stall_first([progress, *phrases, *_failed_checks(verdict, [drill])], tiles, of_stall),
         lead=(*of_stall, *of_rounds),
     )
-    if drill.stopped or not of_rounds:
-        head = replace(head, subject=subject_of(verdict, progress.text))
+    with_progress = replace(head, subject=subject_of(verdict, progress.text))
+    # the table of the rounds shows the progress too, so the lead may take its room
+    if drill.stopped or not of_rounds or not first_line(with_progress).below:
+        head = with_progress
     elif drill.is_rolling_restart:
         head = replace(head, circumstances=(progress.text,))
-    else:
-        head = replace(head, answers=(progress.text,))  # the table of the rounds shows as much
     return _led_by_stop(head, drill)
 
 

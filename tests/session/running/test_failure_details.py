@@ -15,7 +15,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.faults.control import UnsyncedLoss
 from confman_tui.faults.unsynced_report import DemoWithoutFsync, UnsyncedDataKept
 from confman_tui.presentation.building.advice import advice_for_run
-from confman_tui.presentation.building.session_page import session_page
+from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.results.reasons.statements import NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import verdict_of
@@ -207,7 +207,7 @@ async def test_a_fault_from_a_key_that_no_schedule_can_hold_is_said_to_be_left_o
         session.cluster.incidents.fault_tracker.inject(FaultKind.KILL, cluster.urls[2], BY_USER, keep_quorum=False)
         (result,) = await running
     assert result.reproduce_needs == ("faults_by_key",)
-    assert session_page(session.result).repeat_notes == ("it leaves out the faults that you caused with keys",)
+    assert scenarios_page([result]).repeat_notes == ("it leaves out the faults that you caused with keys",)
 
 
 @pytest.mark.heavy

@@ -76,6 +76,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(tmp_path):
                 for words in ("cluster · write-10u", "░", "latency · ms, log"):
                     assert words in text
                 assert text.count("█") > 20, "the area of its requests"
+            await board.press("enter")
             text = whole_text(board)
             for words in ("throughput", ":6200 elected", "┃ 1.62 ± ", "before the fix", "a processor"):
                 assert words in text
