@@ -27,8 +27,9 @@ class ClientStall(NamedTuple):
 
     @property
     def is_negligible(self) -> bool:
-        """Whether it is only the run's slowest request. People are not told of it; JSON and thresholds have it."""
-        return self.seconds < MIN_DOWNTIME_S and not self.users
+        """Whether it is only the run's slowest request. People are not told of it; JSON and thresholds have it. A stall
+        whose end was not seen may have been long."""
+        return self.seconds < MIN_DOWNTIME_S and not (self.users or self.is_lower_bound)
 
     def outlasts(self, downtime_s: float) -> bool:
         """Return whether it is so much longer that this write downtime does not stand for what clients felt."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.clients.shown_names import NodeNames
@@ -13,7 +12,7 @@ from confman_tui.core.text import numbers
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import durability_text
-from confman_tui.presentation.building.headline import headline_of
+from confman_tui.presentation.building.headline import headline_of, stall_lead
 from confman_tui.presentation.tables.drill_table import with_named_reasons
 from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS, finding_line
 from confman_tui.presentation.tables.result_notes import (
@@ -164,11 +163,12 @@ def _scenario_ended_line(result: ScenarioResult, names: NodeNames) -> EventLine:
 
 
 def short_ending_line(result: ScenarioResult, reason: str) -> EventLine | None:
-    """Return a run's state and speed, with ``reason`` in brackets. A drill's load has none: its rounds have lines."""
+    """Return a run's state, with ``reason`` in brackets, then a long stall and its speed. A drill's load has none: its
+    rounds have lines."""
     if result.catalogue_name == DRILL_NAME:
         return None
     outcome = result.outcome
-    metrics = [f"{numbers.rate(outcome.rps)} req/s"]
+    metrics = [*(stall.text for stall in stall_lead([result])), f"{numbers.rate(outcome.rps)} req/s"]
     if outcome.p50_us is not None:
         metrics += [f"p50 {numbers.milliseconds(outcome.p50_us)} ms", f"p99 {numbers.milliseconds(outcome.p99_us)} ms"]
     if outcome.failures:
@@ -190,8 +190,10 @@ def _drill_round_line(round_: DrillRound, names: NodeNames, now: float) -> Event
     length = numbers.seconds(gap.seconds) if gap.seconds else "no"
     if gap.is_imprecise:
         length = format_number(duration(gap.seconds, gap.margin))
-    text = f"{head}: {length} write downtime"
-    text += f", {stall}" if (stall := worst_stall([round_])) else ""
+    costs = [f"{length} write downtime"]
+    if (stall := round_.stall) is not None and not stall.is_negligible:
+        costs.insert(0 if stall.outlasts(gap.seconds) else 1, str(stall))
+    text = f"{head}: {', '.join(costs)}"
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if round_.no_return else Level.INFO)
 
 

@@ -140,3 +140,11 @@ def test_many_redirects_of_a_locustfile_advise_to_send_it_to_the_leader(redirect
     rows = {"PUT /key": OperationOutcome(1320, 12, "", **dict.fromkeys(PERCENTILES))} if named else {}
     run = result(elections=(), outcome=outcome(redirected=redirected, named=rows))
     assert ("--reads leader" in unwrapped(on_terminal(run))) is is_noted
+
+
+def test_the_redirects_of_several_runs_and_repeats_are_one_note():
+    rows = {"PUT /key": OperationOutcome(1320, 12, "", **dict.fromkeys(PERCENTILES))}
+    run = result("shop", elections=(), outcome=outcome(redirected=500, named=rows))
+    text = unwrapped(in_pipe(result_samples.run(100), run, result_samples.as_repeats(run, run)))
+    assert "shop: 1,500 of 3,996 requests were redirected → --reads leader" in text
+    assert text.count("--reads leader") == 1

@@ -5,12 +5,14 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.commands.run_listing import run_details_text
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.tables.terminal import Terminal
+from confman_tui.printing.run_lines import _drill_round_line, short_ending_line
 from confman_tui.results.command import CommandResult
 from confman_tui.results.manifest import scenario_run_metrics
 from confman_tui.results.model import DrillRound
@@ -41,6 +43,7 @@ def first_lines(run):
     return {
         "pipe": in_pipe(run).splitlines()[0],
         "terminal": on_terminal(run).splitlines()[0],
+        "end of one of several runs": short_ending_line(run, "").text.removeprefix(run.name),
         "suite": on_terminal(result("write-1u", elections=()), run).splitlines()[0],
         "session": summary_of_session(run).splitlines()[0],
         "verdict line": dashboard_line(page, ThemeStyles(True)),
@@ -101,6 +104,24 @@ def test_a_short_stall_that_affected_no_user_is_only_in_json(seconds, users, is_
     for text in (in_pipe(run), dashboard_line(page, ThemeStyles(True)), render_markdown([page])):
         assert (f"{seconds} s" in text) is is_shown
     assert scenario_document(run)["client_stall_s"] == seconds
+
+
+def test_a_short_stall_whose_end_was_not_seen_is_not_called_none():
+    cut_off = election(client_stall_s=0.2, stall_unfinished=True)
+    assert "≥ 0.20" in in_pipe(result(elections=(cut_off,)))
+
+
+@pytest.mark.parametrize(
+    ("seconds", "users", "costs"),
+    [
+        (7.06, 10, "client stall 7.06 s (10 users), 1.62 s write downtime"),
+        (1.7, 10, "1.62 s write downtime, client stall 1.70 s (10 users)"),
+        (0.02, 0, "1.62 s write downtime"),
+    ],
+)
+def test_the_line_of_a_round_begins_with_its_worst_number(seconds, users, costs):
+    round_ = DrillRound(1, 2, election().fault, True, "", election(), client_stall_s=seconds, stalled_users=users)
+    assert _drill_round_line(round_, NO_NAMES, 0.0).text == f"drill round 1 of 2: {costs}"
 
 
 @pytest.mark.parametrize(("seconds", "pacer"), [(1.4, THINK_TIME), (1.6, "")])

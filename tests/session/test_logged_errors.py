@@ -1,25 +1,15 @@
 """The errors that nodes log in a run, or after their restart, as the summary tells them."""
 
-import asyncio
-
 import pytest
 
 from confman_tui.cluster.logged_errors import ErrorTally
-from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.core.node_log import LogLevel
-from confman_tui.observer.reader_messages import NodeReading, ReaderCommand
 from tests.support.pages import unwrapped
-from tests.support.simulation import connection
 from tests.support.simulation.cluster import SimulatedCluster
-from tests.support.simulation.loop import simulated_now
-from tests.support.simulation.model import NODES
+from tests.support.simulation.logged_errors import error_at, log_each_second
 from tests.support.simulation.session import run_command
 
 WRITE = "--scenario write-1u --rate 2 --check-reads off"
-
-
-def error_at(at, pattern=7, level=LogLevel.ERROR, text="page 20 is missing"):
-    return LoggedError(NODES[2], pattern, level, text, f"ERR {text}", at, at)
 
 
 def tally_of(*errors, may_quote=True):
@@ -53,29 +43,15 @@ def test_a_line_that_may_not_be_saved_is_not_kept():
     assert (summary.message, summary.text) == ("", "logged 1 error (--logs save shows the text)")
 
 
-def reader_of_errors(is_logging, **changes):
-    """Return a reader of the nodes that finds another error of the third node each second, while that is logging."""
-
-    async def read(inbox, send_back):
-        while True:
-            try:
-                message = await asyncio.wait_for(inbox.get(), 1.0)
-            except TimeoutError:
-                message = ReaderCommand({})
-            if message is None:
-                return
-            now = simulated_now()
-            errors = (error_at(now, pattern=round(1000 * now), **changes),) if is_logging() else ()
-            send_back(NodeReading(now, (), (), 0, getattr(message, "request", 0), errors))
-
-    return read
+def unlike_errors(level=LogLevel.ERROR):
+    return lambda now: (error_at(now, pattern=round(1000 * now), level=level),)
 
 
 @pytest.mark.heavy
 @pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 @pytest.mark.parametrize("is_logging", [True, False])
 async def test_errors_in_a_run_without_a_fault_are_one_note_and_no_warning(monkeypatch, is_logging):
-    monkeypatch.setattr(connection, "_read_nodes", reader_of_errors(lambda: is_logging))
+    log_each_second(monkeypatch, unlike_errors() if is_logging else lambda now: ())
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"{WRITE} --duration 6", cluster)
     assert (ended.exit_code, ended.stdout.partition(":")[0]) == (0, "passed")
@@ -84,11 +60,18 @@ async def test_errors_in_a_run_without_a_fault_are_one_note_and_no_warning(monke
 
 @pytest.mark.heavy
 @pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
-@pytest.mark.parametrize(("level", "is_quoted"), [(LogLevel.FATAL, True), (LogLevel.ERROR, False)])
-async def test_a_fatal_error_after_a_restart_is_quoted_and_a_passing_one_is_not(monkeypatch, level, is_quoted):
-    monkeypatch.setattr(connection, "_read_nodes", reader_of_errors(lambda: True, level=level))
+@pytest.mark.parametrize(
+    ("errors_at", "quote"),
+    [
+        (unlike_errors(LogLevel.FATAL), "after its restart, among them a fatal one: page 20 is missing"),
+        (lambda now: (error_at(now),), "after its restart, such as: page 20 is missing"),
+        (unlike_errors(), ""),
+    ],
+    ids=["fatal", "repeated", "passing"],
+)
+async def test_an_error_after_a_restart_is_quoted_if_it_is_fatal_or_goes_on(monkeypatch, errors_at, quote):
+    log_each_second(monkeypatch, errors_at)
     async with SimulatedCluster() as cluster:
-        ended = await run_command(f"{WRITE} --duration 6 --faults 'kill node:3 @1s for 1s'", cluster)
-    quote = "after its restart, among them a fatal one: page 20 is missing"
-    assert (quote in unwrapped(ended.stdout)) is is_quoted
-    assert ("page 20" in ended.stdout) is is_quoted
+        ended = await run_command(f"{WRITE} --duration 7 --faults 'kill node:3 @1s for 1s'", cluster)
+    assert quote in unwrapped(ended.stdout)
+    assert ended.stdout.count("page 20") == bool(quote)

@@ -1,22 +1,17 @@
 """A node that responds with errors, keeps logging one, or has other data, as whole commands and sessions tell it."""
 
-import asyncio
 import re
 from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.health.model import Health, Problem
-from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.commands.report_files import MARKDOWN, report_text
-from confman_tui.core.node_log import LogLevel
-from confman_tui.observer.reader_messages import NodeReading, ReaderCommand
 from confman_tui.session.events import HealthChanged, ScenarioStarted
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from tests.support.session_events import RecordedEvents
-from tests.support.simulation import connection
 from tests.support.simulation.cluster import SimulatedCluster
-from tests.support.simulation.loop import simulated_now
+from tests.support.simulation.logged_errors import error_at, log_each_second
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
@@ -76,22 +71,9 @@ async def test_nodes_that_begin_to_give_a_500_in_a_run_are_not_called_down(faili
     assert not WRONG_WORDS.search(output := ended.stdout + ended.stderr), output
 
 
-async def read_one_error_a_second(inbox, send_back):
-    while True:
-        try:
-            message = await asyncio.wait_for(inbox.get(), 1.0)
-        except TimeoutError:
-            message = ReaderCommand({})
-        if message is None:
-            return
-        now = simulated_now()
-        error = LoggedError(NODES[2], 7, LogLevel.ERROR, "page 20 is missing", "ERR page 20 is missing", now, now)
-        send_back(NodeReading(now, (), (), 0, getattr(message, "request", 0), (error,)))
-
-
 @pytest.mark.parametrize("line", [f"{WRITE} --duration 13", "watch --for 13"])
 async def test_a_repeated_error_is_one_warning_also_in_the_saved_run(monkeypatch, line):
-    monkeypatch.setattr(connection, "_read_nodes", read_one_error_a_second)
+    log_each_second(monkeypatch, lambda now: (error_at(now),))
     async with SimulatedCluster() as cluster:
         ended = await run_command(line, cluster)
     assert ended.exit_code == 0

@@ -43,7 +43,7 @@ from confman_tui.presentation.tables.node_work import busy_applying_note, node_t
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.pacing import THINK_TIME, pace_text
-from confman_tui.results.tree import AnyResult
+from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import VerdictReason, finding_label, label_of
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
 from confman_tui.wording.base import in_brackets
@@ -310,7 +310,6 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
     yield from changed_load_remarks(run)
     yield from stuck_node_notes(run, names)
-    yield from redirect_remarks(run)
     qualifiers = {
         "stopped early": run.note if run.caveat else "",
         "latency": result_notes.slower_failures_note(run),
@@ -345,14 +344,23 @@ def _pace_advice(run: ScenarioResult) -> str:
     return CAPACITY_ADVICE
 
 
-def redirect_remarks(run: ScenarioResult) -> Iterator[Remark]:
-    """Yield a note if many requests of a locustfile were redirected, as those are that are meant for the leader."""
-    outcome = run.outcome
-    if outcome.named and outcome.redirected > _MAX_REDIRECTED_SHARE * outcome.requests:
-        text = f"{outcome.redirected:,} of {outcome.requests:,} requests were redirected"
-        takes_reads = run.catalogue_name != DRILL_NAME and run.reads is not ReadRouting.LEADER
-        advice = "--reads leader sends the locustfile's users to the leader" if takes_reads else ""
-        yield Remark("redirected", "note", f"{text} in the last run" if run.parts else text, advice)
+def redirect_remarks(results: Sequence[ScenarioResult]) -> Iterator[Remark]:
+    """Yield one note on the locustfile runs with many redirects, as those have that are meant for the leader."""
+    runs = []
+    for result in results:
+        runs += [run for run in runs_in(result) if _is_often_redirected_locustfile(run)]
+    if not runs:
+        return
+    redirected = sum(run.outcome.redirected for run in runs)
+    requests = sum(run.outcome.requests for run in runs)
+    would_reads_help = any(run.catalogue_name != DRILL_NAME and run.reads is not ReadRouting.LEADER for run in runs)
+    advice = "--reads leader sends the locustfile's users to the leader" if would_reads_help else ""
+    where = ", ".join(_distinct(run.catalogue_name for run in runs)) if len(results) > 1 else ""
+    yield Remark("redirected", "note", f"{redirected:,} of {requests:,} requests were redirected", advice, where=where)
+
+
+def _is_often_redirected_locustfile(run: ScenarioResult) -> bool:
+    return bool(run.outcome.named) and run.outcome.redirected > _MAX_REDIRECTED_SHARE * run.outcome.requests
 
 
 def node_timing_remarks(run: ScenarioResult) -> Iterator[Remark]:

@@ -30,6 +30,7 @@ from confman_tui.presentation.building.remarks import (
     node_timing_remarks,
     of_run,
     pace_remarks,
+    redirect_remarks,
     remark_fields,
     remarks_of,
     run_notes,
@@ -390,9 +391,9 @@ def _shared_fields(
     system_notes = [Remark("caveat", "note", text, label="this system") for text in result_notes.system_remarks(runs)]
     protocols = result_notes.etcd_protocol_notes(runs)
     names = names_of(runs)
-    node_notes = [*slow_node_notes(runs, labels, names), *logged_errors_notes(runs, names)]
+    of_all_runs = [*slow_node_notes(runs, labels, names), *logged_errors_notes(runs, names), *redirect_remarks(runs)]
     return {
-        **remark_fields([*node_notes, *remarks, *system_notes], labels),
+        **remark_fields([*of_all_runs, *remarks, *system_notes], labels),
         "sections": tuple(section for section in sections if section.table),
         "elections": tuple(chain.from_iterable(run.elections for run in runs)),
         "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),

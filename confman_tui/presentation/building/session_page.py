@@ -124,13 +124,14 @@ def _remarks(command: CommandResult, parts: Sequence[_SessionPart], names: NodeN
 
     of_runs = [*slow_node_notes(command.scenarios, _names_of_scenarios(command), names)]
     of_runs += logged_errors_notes(command.runs, names)
+    of_runs += redirect_remarks(command.runs)
     failures_by_kind: dict[tuple[str, Status], list[tuple[str, Remark]]] = {}
     for began, result, page in parts:
         of_runs += of_run(began, [remark for remark in page.warnings if not remark.is_failure])
         for kind, failure in _first_failure_by_kind(page).items():
             failures_by_kind.setdefault(kind, []).append((began, failure))
         if isinstance(result, ScenarioResult):
-            notes = [*changed_load_remarks(result), *stuck_node_notes(result, names), *redirect_remarks(result)]
+            notes = [*changed_load_remarks(result), *stuck_node_notes(result, names)]
             of_runs += of_run(began, [*notes, *busy_applying_remarks(result, names)])
     if len(command.scenarios) > 1:  # the note on a single run does not name it
         of_runs += pace_remarks(command.scenarios, _names_of_scenarios(command))
