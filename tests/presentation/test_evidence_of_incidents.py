@@ -1,15 +1,25 @@
 """A result names what was seen at the time of an incident: the leader's snapshot, and a stuck or slow node."""
 
 import tarfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from msgspec import structs
 
+from confman_tui.cluster.health.findings import of_members
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
+from confman_tui.cluster.logged_errors import NodeErrors
 from confman_tui.commands.report_files import HTML, MARKDOWN, report_text
 from confman_tui.commands.run_listing import run_details_text
 from confman_tui.measurement.outcome import NodeOutcome, OperationOutcome
-from confman_tui.results.disruptions import Outage, StuckNode
+from confman_tui.measurement.sample import UNKNOWN_NODE
+from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage, StuckNode
+from confman_tui.results.leader_snapshots import snapshot_during_stall
 from confman_tui.results.snapshots import NodeSnapshot, RunSnapshots
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.stalls_and_stuck_nodes import _stuck_nodes, with_evidence_of_timeline
+from confman_tui.results.timeline.waits import Stall
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.pages import in_pipe, on_terminal, unwrapped
@@ -69,9 +79,22 @@ DOWNTIME = Outage(START + 5, 1.0, 0.05)
         (with_snapshot(5.5, None, outages=(DOWNTIME,)), False),
         (with_snapshot(4.9, 1.2, by_leader=False, outages=(DOWNTIME,)), False),
         (with_snapshot(4.9, 2.0, elections=(election(),)), False),
+        (with_snapshot(4.9, 1.2, outages=(replace(DOWNTIME, had_election=True),)), False),
+        (with_snapshot(4.9, 1.2, outages=(replace(DOWNTIME, cause=OWN_STALL_CAUSE),)), False),
         (with_snapshot(4.9, 1.2), False),
     ],
-    ids=["inside", "most", "a part", "later", "no length", "of a follower", "a kill", "no incident"],
+    ids=[
+        "inside",
+        "most",
+        "a part",
+        "later",
+        "no length",
+        "of a follower",
+        "a kill",
+        "an election",
+        "ours",
+        "no incident",
+    ],
 )
 def test_a_snapshot_is_named_only_if_it_covers_most_of_an_unexplained_downtime(run, is_named):
     assert (DURING in unwrapped(on_terminal(run))) is is_named
@@ -85,6 +108,49 @@ def test_a_stall_without_downtime_names_its_snapshot_too(after_s, elections, is_
     stalled = outcome(client_stall_s=1.5, stalled_users=3)
     run = with_snapshot(after_s, 1.4, outcome=stalled, stall_period_s=(5.0, 6.5), elections=elections)
     assert (DURING in unwrapped(on_terminal(run))) is is_named
+
+
+@pytest.mark.parametrize(
+    ("others", "is_named"),
+    [
+        ({"elections": (election(origin=START + 10),), "outages": ()}, True),
+        ({"outages": (DOWNTIME,)}, False),
+        ({"outages": (Outage(START + 4.0, 0.9, 0.05),)}, True),
+        ({"outages": (Outage(START + 6.6, 0.9, 0.05),)}, True),
+    ],
+    ids=["a later election", "its downtime names it", "an earlier downtime", "a later downtime"],
+)
+def test_only_what_overlaps_a_stall_takes_the_place_of_its_snapshot(others, is_named):
+    run = with_snapshot(4.0, 4.0, stall_period_s=(5.0, 6.5), **others)
+    assert (snapshot_during_stall(run) is not None) is is_named
+
+
+def test_the_period_of_the_longest_stall_is_kept():
+    timeline = RunTimeline()
+    timeline.waits.stalls += [Stall(START + 1, START + 2.5, 1, 1.5), Stall(START + 5, START + 9, 1, 4.0)]
+    assert with_evidence_of_timeline(result(), timeline).stall_period_s == (5.0, 9.0)
+
+
+STALLED = of_members.MemberStalled(members=("c",), condition="not applying the log")
+
+
+@pytest.mark.parametrize(
+    ("finding", "states"),
+    [
+        (STALLED, ["was not applying the log"]),
+        (structs.replace(STALLED, injected_fault="isolate"), []),
+        (of_members.MemberLags(members=("c",), entries=5000, limit=1000), []),
+    ],
+    ids=["stalled", "by our fault", "only behind"],
+)
+def test_a_node_is_stuck_if_it_makes_no_progress_without_a_fault(finding, states):
+    health = ClusterHealth(START, (MemberHealth("c", NODES[2], Role.FOLLOWER, True),), (finding,))
+    assert [stuck.state for stuck in _stuck_nodes(health)] == states
+
+
+def test_the_errors_of_several_runs_are_added_up_in_one_note():
+    runs = [result(logged_errors=(NodeErrors(NODES[2], count, "ERROR", f"error {count}"),)) for count in (4, 60)]
+    assert unwrapped(on_terminal(*runs)).count("127.0.0.1:6300 logged 64 errors, such as: error 60") == 1
 
 
 def test_a_stuck_node_without_a_failure_is_one_note():
@@ -115,6 +181,22 @@ def fsyncs(*means_ms):
 def test_a_node_that_stands_out_is_named(run, said):
     assert said in unwrapped(on_terminal(run))
     assert said in unwrapped(on_terminal(result_samples.run(100), run))
+
+
+def test_of_several_runs_the_note_has_the_one_with_the_slowest_node():
+    runs = run_with_p50s(1, 1, 90), run_with_p50s(1, 1, 521, node_metrics=fsyncs(1, 1, 30))
+    assert "was slow: p50 521 ms" in unwrapped(on_terminal(*runs))
+
+
+def test_behind_a_load_balancer_the_slow_member_is_named():
+    by_member = run_with_p50s(1, 1, 521).outcome.by_node
+    assert "6300 was slow" in on_terminal(result(elections=(), outcome=outcome(by_member=by_member)))
+
+
+@pytest.mark.parametrize("changes", [{"writes_ok": 4}, {"node": UNKNOWN_NODE}, {"node": ""}], ids=str)
+def test_a_few_requests_or_those_of_no_node_make_no_slow_node(changes):
+    *fast, slow = run_with_p50s(1, 1, 521).outcome.by_node
+    assert "was slow" not in in_pipe(result(elections=(), outcome=outcome(by_node=(*fast, replace(slow, **changes)))))
 
 
 def test_a_slow_node_replaces_think_time_and_an_ordinary_fsync():

@@ -93,7 +93,9 @@ def test_each_kind_of_failure_has_one_line_that_points_to_a_run_with_that_failur
     slow = result(thresholds=(ThresholdOutcome("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 5e4, 1e5),))
     text = summary(result(), *[lossy, diverged, slow] * 12)
     assert len(text.splitlines()) <= MAX_SESSION_LINES
-    failures = re.findall(r"✗ (\S+) and 11 later runs: (\S+ \S+).*? `confman-tui runs show (\S+)`", unwrapped(text))
+    failures = re.findall(
+        r"✗ (\S+) \(first of 12 such runs\): (\S+ \S+).*? `confman-tui runs show (\S+)`", unwrapped(text)
+    )
     assert failures == [
         (clock(1), "3 acknowledged", "run-1"),
         (clock(2), "2 keys", "run-2"),

@@ -2,11 +2,12 @@
 
 import pytest
 
-from confman_tui.cluster.logged_errors import ErrorTally
+from confman_tui.cluster.logged_errors import ErrorTally, NodeErrors
 from confman_tui.core.node_log import LogLevel
 from tests.support.pages import unwrapped
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.logged_errors import error_at, log_each_second
+from tests.support.simulation.model import NODES
 from tests.support.simulation.session import run_command
 
 WRITE = "--scenario write-1u --rate 2 --check-reads off"
@@ -36,6 +37,18 @@ def test_a_fatal_error_is_kept_however_many_others_came_first():
 @pytest.mark.parametrize(("times", "now", "is_serious"), [(3, 4, True), (2, 4, False), (3, 60, False)])
 def test_an_error_is_serious_while_it_is_being_repeated(times, now, is_serious):
     assert tally_of(*map(error_at, range(times))).summary(now).is_serious is is_serious
+
+
+@pytest.mark.parametrize(
+    ("count", "level", "message", "text"),
+    [
+        (1, "FATAL", "bad checksum", "logged a fatal error: bad checksum"),
+        (1, "ERROR", "no route", "logged 1 error: no route"),
+        (64, "ERROR", "", "logged 64 errors (--logs save shows the text)"),
+    ],
+)
+def test_the_sentence_on_a_nodes_errors(count, level, message, text):
+    assert NodeErrors(NODES[2], count, level, message).text == text
 
 
 def test_a_line_that_may_not_be_saved_is_not_kept():

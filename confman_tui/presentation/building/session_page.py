@@ -155,8 +155,8 @@ def _names_of_scenarios(command: CommandResult) -> list[str]:
 def _one_of_its_kind(occurrences: Sequence[tuple[str, Remark]], output_dir: Path) -> Remark:
     """Return the first of the (start time, failure) pairs of one kind, with the command that shows its run."""
     began, first = occurrences[0]
-    other_runs = len(occurrences) - 1
-    where = f"{began} and {counted(other_runs, 'later run')}" if other_runs else began
+    # the sentence is true only of the first: a later run may have failed another threshold
+    where = f"{began} (first of {len(occurrences)} such runs)" if len(occurrences) > 1 else began
     failure = replace(first, where=where, evidence=Evidence(), example=NO_TABLE, consequences=())
     if not first.run_id:
         return failure
