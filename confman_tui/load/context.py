@@ -110,7 +110,8 @@ class RunContext:
         self.stalls = StallMeter()
         self.schedule = _schedule_of(plan)
         """When requests are due in an open loop; None in a closed loop."""
-        self.quota = None if plan.count is None else RequestQuota(plan.count)
+        counted_schedule = self.schedule if isinstance(self.schedule, CountedSchedule) else None
+        self.quota = None if plan.count is None else RequestQuota(plan.count, counted_schedule)
         self.writes = WriteMaker(plan, digests=history is not None)
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
@@ -186,8 +187,7 @@ class RunContext:
         if self.quota is not None:
             self.quota.begin(window)
         if isinstance(self.schedule, CountedSchedule):
-            processes_with_users = min(processes, self.plan.users)
-            self.schedule.begin_window(window, process / processes, (process + 1) / processes_with_users)
+            self.schedule.begin_window(window, process / processes)
         elif self.schedule is not None:
             first_due_after_s = process / (processes * self.plan.rate) if self.plan.rate else 0.0
             self.schedule.begin(window.load_began + first_due_after_s, window.planned_end)

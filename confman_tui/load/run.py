@@ -36,6 +36,7 @@ from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.standstills import StandstillDetector
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.open_files import raise_open_file_limit
+from confman_tui.load.request_quota import RequestQuota
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.measurement.outcome import RunOutcome
@@ -198,7 +199,7 @@ class Run(BaseRun):
         ) -> None:
             ended = now()
             count(kind, took_ms, body_bytes, failure, node, member, late_us, redirect_us, began)
-            if quota.end_request(began):
+            if quota.end_request(began, ended):
                 self._reach_count(ended)
 
         self._context.count_request = count_until_last
@@ -207,10 +208,15 @@ class Run(BaseRun):
         self._recorder.end_window(at)
         self._stop_requested.set()
 
-    def _reach_count_of_zero(self) -> None:
-        """End a worker that has no share of a small count, once it has done its part of the warm-up."""
-        gevent.sleep(max(0.0, self._window.start - now()))
-        self._reach_count(self._window.start)
+    def _reach_count_on_time(self, quota: RequestQuota) -> None:
+        """End the window when the time for an open loop's requests is over, unless some still wait for a user. A worker
+        that has no share of a small count ends here too, once it has done its part of the warm-up."""
+        while (left_s := quota.all_due_at - now()) > 0:
+            gevent.sleep(min(left_s, TICK_S))
+        if wait_until(LAST_SENDS_S, lambda: quota.is_used_up):
+            self._reach_count(quota.all_due_at)
+        else:
+            quota.ends_with_last_response = True
 
     def _run_users(self, environment: Any) -> RunOutcome:
         """Start the users and, at the run's end, wait for their requests, take the last sample, and return totals."""
@@ -243,7 +249,7 @@ class Run(BaseRun):
     def _load_end(self, at: float) -> LoadEnd:
         load_end = self._recorder.load_end(at, self._context)
         quota = self._context.quota
-        return load_end if quota is None else quota.with_think_time(load_end)
+        return load_end if quota is None else quota.added_to(load_end)
 
     def _begin_load(self, started: float, process: int = 0, processes: int = 1) -> list[Any]:
         """Let the users send, and return the greenlets that take the samples."""
@@ -251,8 +257,9 @@ class Run(BaseRun):
         self._recorder = Recorder(started, warmup_s=self._plan.warmup_s)
         self._standstills = StandstillDetector(started)
         self._context.begin(self._window, process, processes)
-        if self._plan.count == 0:
-            self._spawn(self._reach_count_of_zero)
+        quota = self._context.quota
+        if quota is not None and (quota.is_used_up or not quota.ends_with_last_response):
+            self._spawn(self._reach_count_on_time, quota)
         self._user_count = self._runner.user_count
         self.began = started
         self._second_began = ThreadMoment.now()

@@ -214,30 +214,33 @@ class Schedule:
 class CountedSchedule(Schedule):
     """A schedule in whose measured window at most ``count`` requests are due. The warm-up has segments of its own.
 
-    The window's first request is due one interval after its start. So 10 requests at 10 a second take a second; from
-    the start on they would take 0.9 s, and the throughput would be higher than the rate."""
+    Each request has one interval of the window. So 10 requests at 10 a second take a second, although the last is due
+    after 0.9 s: they are those that a duration of a second sends."""
 
     def __init__(self, rate: float, count: int, clock: Clock = now) -> None:
         super().__init__(rate, clock)
         self._left: float = count
         """How many of the requests belong to the last segment."""
+        self.length_s = 0.0
+        """The time from the window's start to the end of the last request's interval."""
         self._window_start = inf
-        self._first_due_in_intervals = 1.0
+        self._turn = 0.0
 
-    def begin_window(self, window: MeasuredWindow, turn: float, first_due_in_intervals: float) -> None:
-        """Make the requests of the warm-up and the window due. ``turn`` and ``first_due_in_intervals`` delay the first
-        request of each by a part of the interval, so that workers send in turn."""
+    def begin_window(self, window: MeasuredWindow, turn: float) -> None:
+        """Make the requests of the warm-up and the window due. ``turn`` delays them by this part of the interval, so
+        that workers send in turn."""
         self._ends_at = min(self._ends_at, window.planned_end)
         self._window_start = window.start
-        self._first_due_in_intervals = first_due_in_intervals
+        self._turn = turn
         self._begin_segments(window.load_began + _part_of_interval_s(turn, self.rate))
 
     def _begin_segments(self, warmup_from: float) -> None:
         """Append the segments for the rest of the warm-up and for the window, at the present rate."""
         period = _request_interval_s(self.rate)
         self._segments.append(_RateSegment(warmup_from, period, min(self._window_start, self._ends_at)))
-        first_due = self._window_start + _part_of_interval_s(self._first_due_in_intervals, self.rate)
+        first_due = self._window_start + _part_of_interval_s(self._turn, self.rate)
         self._segments.append(_RateSegment(first_due, period, self._ends_at))
+        self.length_s = _part_of_interval_s(self._left, self.rate)
         self._limit_last_segment()
 
     def _limit_last_segment(self) -> None:
@@ -256,6 +259,9 @@ class CountedSchedule(Schedule):
         else:
             self._left -= self._segments[-1].count_due(at)
             super().set_rate(rate, at)
+            if self._left and rate:
+                rest_s = _part_of_interval_s(self._left - self._turn, rate)
+                self.length_s = self._segments[-1].base - self._window_start + rest_s
             self._limit_last_segment()
 
 

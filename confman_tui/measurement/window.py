@@ -8,7 +8,8 @@ A run's requests are those that were sent in the window or, in an open loop, wer
 failures, however late it ends. Throughput is their successes over the window's length, without those that were still
 queued at its end (`confman_tui.load.metrics.backlog`).
 
-With a count, the window ends with the response to the last request, unless ``duration_s`` is over before.
+With a count, its requests decide when the window ends, unless ``duration_s`` is over before. There, and where Locust
+cuts requests off, it loses the time of the warm-up's last requests (`confman_tui.load.metrics.adjusted_window`).
 
 Samples, graphs and Locust's statistics place each request at its end instead.
 """

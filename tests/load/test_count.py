@@ -122,8 +122,10 @@ def test_a_worker_goes_on_long_after_another_has_sent_its_share(engine, server):
     assert outcome.window_s > 2.5
 
 
-def test_an_open_loop_is_not_faster_than_its_rate(engine):
-    assert run(engine, counted(2, rate=20.0)).rps <= 20.0
+@IN_ONE_PROCESS_AND_TWO
+@pytest.mark.parametrize("count", [1, 2, 3])
+def test_an_open_loop_is_not_faster_than_its_rate(engine, workers, count):
+    assert run(engine, counted(count, workers=workers, users=2, rate=20.0)).window_s >= count / 20.0
 
 
 def due_times(schedule):
@@ -134,18 +136,20 @@ def due_times(schedule):
 
 
 @pytest.mark.parametrize(
-    ("changed_at", "expected"),
+    ("changed_at", "expected", "length_s"),
     [
-        (100.6, [100.0, 100.5, 100.85, 101.25, 101.5, 101.75]),
-        (101.1, [100.0, 100.5, 101.35, 101.6, 101.85]),
-        (101.6, [100.0, 100.5, 101.5, 101.75, 102.0]),
+        (100.6, [100.0, 100.5, 100.85, 101.0, 101.25, 101.5], 0.75),
+        (101.1, [100.0, 100.5, 101.0, 101.25, 101.5], 0.75),
+        (101.6, [100.0, 100.5, 101.0, 101.5, 101.75], 1.0),
+        (102.1, [100.0, 100.5, 101.0, 101.5, 102.0], 1.5),
     ],
 )
-def test_a_change_of_the_rate_keeps_the_count(changed_at, expected):
+def test_a_change_of_the_rate_keeps_the_count(changed_at, expected, length_s):
     schedule = CountedSchedule(2.0, 3)
-    schedule.begin_window(MeasuredWindow(100.0, warmup_s=1.0), 0.0, 1.0)
+    schedule.begin_window(MeasuredWindow(100.0, warmup_s=1.0), 0.0)
     schedule.set_rate(4.0, changed_at)
     assert due_times(schedule) == expected
+    assert schedule.length_s == pytest.approx(length_s)
 
 
 def test_think_time_counts_only_in_the_window_and_before_a_request():
@@ -155,7 +159,7 @@ def test_think_time_counts_only_in_the_window_and_before_a_request():
         assert quota.take(0, began)
         quota.note_think_time(0, began + 0.1, 0.3)
     assert not quota.take(0, 102.0)
-    assert quota.with_think_time(LoadEnd()).mean_think_s == pytest.approx(0.2 + 0.3)
+    assert quota.added_to(LoadEnd()).mean_think_s == pytest.approx(0.2 + 0.3)
 
 
 @pytest.mark.parametrize(("count", "expected"), [(7, [3, 3, 1, 0]), (1, [1, 0, 0, 0]), (100, [40, 40, 20, 0])])

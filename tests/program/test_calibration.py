@@ -52,6 +52,23 @@ def test_an_open_loop_on_a_queue_has_the_rate_that_the_server_served(tmp_path, w
     assert float(of_locust["Requests/s"]) == pytest.approx(50, rel=0.03)
 
 
+def test_workers_count_after_a_warm_up_at_the_rate_that_the_server_served(tmp_path):
+    reported, _ = run_on(queue(100), "--scenario read-10u --users 51 --warmup 1 --count 100 --workers 2", tmp_path)
+    assert (reported["requests"], reported["rps"]) == (100, pytest.approx(100, rel=0.05))
+
+
+def test_workers_with_unequal_shares_of_a_count_reach_its_rate(tmp_path):
+    line = "--scenario read-10u --users 7 --rate 50 --count 53 --workers 2 --threshold read.rps>=50"
+    reported, log = run_on(constant(0.05), line, tmp_path)
+    assert (len(log), reported["rps"]) == (53, pytest.approx(50))
+
+
+def test_a_locustfile_with_a_warm_up_and_many_users_has_the_rate_that_the_server_served(tmp_path):
+    (tmp_path / "writer.py").write_text(LOCUSTFILE.format(start_up_s=0))
+    reported, _ = run_on(queue(100), "-f writer.py --reads leader --users 50 --warmup 1 --duration 2", tmp_path)
+    assert reported["rps"] == pytest.approx(100, rel=0.05)
+
+
 @pytest.mark.parametrize("workers", ["", "--workers 1"])
 def test_a_last_request_that_hangs_counts_for_latency_only(tmp_path, workers):
     line = f"--scenario read-10u --duration 2 --request-timeout 10s {workers}"

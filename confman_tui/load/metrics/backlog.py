@@ -52,6 +52,7 @@ class Arrivals:
         self.latencies_after_window = Counter[int]()
         self.from_warmup = 0
         """The warm-up's requests that succeeded in the window."""
+        self._from_warmup_after_window = 0
         self.latencies_from_warmup = LatencyCounts()
         self.by_slice = Counter[int]()
         """As `OperationCounts.ok_by_slice`, for the window's own requests and those from the warm-up."""
@@ -63,6 +64,7 @@ class Arrivals:
 
     def add_from_warmup(self, counts: OperationCounts) -> None:
         self.from_warmup += counts.ok - counts.ok_after_window
+        self._from_warmup_after_window += counts.ok_after_window
         self.latencies_from_warmup.add(Counter(counts.latencies) - Counter(counts.latencies_after_window))
         self.by_slice.update(counts.ok_by_slice)
 
@@ -70,6 +72,8 @@ class Arrivals:
         """Note that the load goes on, so all successes so far have ended in the window."""
         self.after_window = 0
         self.latencies_after_window.clear()
+        self.from_warmup += self._from_warmup_after_window
+        self._from_warmup_after_window = 0
 
     @classmethod
     def merged(cls, parts: Iterable[Arrivals]) -> Arrivals:

@@ -22,23 +22,33 @@ class LoadEnd(Struct, frozen=True):
     """Whether requests had kept failing, and none had succeeded, for longer than the shortest downtime."""
     failed_wait_s: Seconds = 0.0
     """The longest wait of a user, up to its last failure, that no success has ended."""
+    cut_off_requests: Annotated[int, Meta(ge=0, le=10**12)] = 0
+    """A locustfile's requests whose users Locust stopped; they are in no count."""
     cut_off_s: Annotated[tuple[Seconds, ...], Meta(max_length=MAX_USERS)] = ()
-    """The ages of a locustfile's requests whose users Locust stopped; they are in no count."""
+    """The ages of the long ones among them."""
     think_s: Annotated[float, Meta(ge=0, le=1e12)] = 0.0
     senders: Annotated[int, Meta(ge=0, le=MAX_USERS)] = 0
     """With a count: how many users sent a request in the window. ``think_s`` is their think time in all."""
+    last_response_s: Seconds | None = None
+    """How long after the run's start the count's last request ended. None if not all of them did."""
+    scheduled_s: Seconds = 0.0
+    """With a count in an open loop: the length of the time in which its requests were due."""
 
     @classmethod
     def merged(cls, parts: Sequence[LoadEnd]) -> LoadEnd:
         starts = [part.first_user_after_s for part in parts if part.first_user_after_s is not None]
+        last_responses = [part.last_response_s for part in parts if part.last_response_s is not None]
         return cls(
             first_user_after_s=min(starts, default=None),
             never_sent=sum(part.never_sent for part in parts),
             all_were_failing=any(part.all_were_failing for part in parts),
             failed_wait_s=max((part.failed_wait_s for part in parts), default=0.0),
+            cut_off_requests=sum(part.cut_off_requests for part in parts),
             cut_off_s=tuple(age_s for part in parts for age_s in part.cut_off_s),
             think_s=sum(part.think_s for part in parts),
             senders=sum(part.senders for part in parts),
+            last_response_s=max(last_responses, default=None) if len(last_responses) == len(parts) else None,
+            scheduled_s=max((part.scheduled_s for part in parts), default=0.0),
         )
 
     @property

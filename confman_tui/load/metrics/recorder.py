@@ -289,6 +289,7 @@ class Recorder:
             never_sent=0 if context.schedule is None else context.schedule.not_started(at),
             all_were_failing=context.stalls.are_all_failing,
             failed_wait_s=context.stalls.failed_wait_s,
+            cut_off_requests=context.stalls.cut_off_requests,
             cut_off_s=tuple(context.stalls.cut_off_s),
         )
 

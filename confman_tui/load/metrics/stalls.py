@@ -39,8 +39,9 @@ class StallMeter:
         self._waiting_since: dict[int, float] = {}
         self.failed_wait_s = 0.0
         """The longest wait, up to its last failure, of a user that stopped without another success."""
+        self.cut_off_requests = 0
         self.cut_off_s = deque[float](maxlen=MAX_USERS)
-        """The ages of the long requests that were cut off without being counted."""
+        """The ages of the long ones among the requests that were cut off without being counted."""
         self._failing: dict[int, float] = {}
         """By user whose latest request failed, how long it had waited by then."""
         self._all_failing_since: float | None = None
@@ -105,6 +106,7 @@ class StallMeter:
         self.end_wait(user, at)
 
     def on_request_cut_off(self, user: int, sent_at: float, at: float) -> None:
+        self.cut_off_requests += 1
         if at - sent_at >= STALL_THRESHOLD_S:
             self.cut_off_s.append(at - sent_at)
             self._has_unfinished_stall = True

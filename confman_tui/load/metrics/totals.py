@@ -19,6 +19,7 @@ from dataclasses import replace
 from msgspec import structs
 
 from confman_tui.cluster.polling_mode import late_write_s
+from confman_tui.load.metrics.adjusted_window import counted_window, window_without_cut_off
 from confman_tui.load.metrics.load_end import NOTHING_UNFINISHED, LoadEnd
 from confman_tui.load.metrics.request_sums import RequestSums, percentile_fields
 from confman_tui.load.metrics.second_counts import (
@@ -75,6 +76,7 @@ class RunTotals:
         """A window whose "warm-up" is the opening."""
         self._opening_counted_until = started
         self._open_loop = False
+        self._most_users = 1
         self._not_started = 0
         self._stall_s = 0.0
         self._stalled: set[int] = set()
@@ -131,6 +133,7 @@ class RunTotals:
             second.start_up_share = 0.0
         if second.stopped_at:
             self._stopped_at = max(self._stopped_at or second.stopped_at, second.stopped_at)
+        self._most_users = max(self._most_users, second.users)
         if not second.users:  # nobody has reported this second
             second.stopped_at = self._stopped_at
         if second.rate > 0 or second.uncorrected:
@@ -184,6 +187,11 @@ class RunTotals:
             length_s=round(max(0.0, stopped_at - window_start), 6),
             is_open_loop=self._open_loop,
         )
+        if end.last_response_s is None:
+            times = window_without_cut_off(times, end, sums)
+        else:
+            times = counted_window(times, end, self._busy_s(sums, end), sums, self._members)
+            stopped_at = min(max(stopped_at, window.load_began + times.start_s + times.length_s), ended)
 
         # The backlog is the successes that were still queued when the window ended. They don't count as throughput.
         for part in (sums, self._members, self._named):
@@ -205,6 +213,11 @@ class RunTotals:
             think_s=end.mean_think_s,
         )
         return replace(outcome, opening=self._opening_metrics(outcome, first_user_at))
+
+    def _busy_s(self, sums: RequestSums, end: LoadEnd) -> float:
+        """Return the mean time that a user spent on the window's successful requests, and on thinking before them."""
+        latencies = self._uncorrected if self._open_loop else sums.latencies_of()
+        return (latencies.total * latencies.mean_us / 1e6 + end.think_s) / self._most_users
 
     def _outcome_of(self, sums: RequestSums, started: float, ended: float, *, stopped_early: bool) -> RunOutcome:
         latencies = sums.latencies_of()

@@ -104,7 +104,8 @@ class _FinishedRunStatistics:
         parts = _selected_totals(outcome, selection)
         self.ok = sum(part.ok for part in parts)
         self.failed = sum(part.failed for part in parts)
-        self.rps = sum(part.rps for part in parts) if outcome.measured_s > 0 else None
+        # Rounded, since 7 requests in 0.07 s must not be below 100 a second.
+        self.rps = round(sum(part.rps for part in parts), 9) if outcome.measured_s > 0 else None
         self._histograms = tuple(part.histogram for part in parts)
         self._max_latency_us = float(outcome.max_us or 0) or math.inf
         self._saved_percentiles: dict[float, int | None] = {}

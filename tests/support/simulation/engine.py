@@ -150,6 +150,8 @@ class _Run:
         async with asyncio.TaskGroup() as group:
             self._group = group
             self._tasks = [group.create_task(self._sample_each_second()), group.create_task(self._tick())]
+            if context.quota is not None and context.schedule is not None:
+                self._tasks.append(group.create_task(self._reach_count_on_time(context.quota)))
             self._start_users(self._plan.users)
             await sleep_or_until_set(self._seconds, self._stop_requested)
             stopped_at = simulated_now()
@@ -161,9 +163,25 @@ class _Run:
             self._take_sample()
         load_end = self._recorder.load_end(simulated_now(), context)
         if context.quota is not None:
-            load_end = context.quota.with_think_time(load_end)
+            load_end = context.quota.added_to(load_end)
         stopped_early = self._stop_requested.is_set() and not self._has_reached_count
         return self._totals.outcome(simulated_now(), load_end, stopped_early=stopped_early)
+
+    def _reach_count(self, at):
+        self._recorder.end_window(at)
+        if not (self._stop_requested.is_set() or self._context.stopping):
+            self._has_reached_count = True
+            self._stop_requested.set()
+
+    async def _reach_count_on_time(self, quota):
+        while (left_s := quota.all_due_at - simulated_now()) > 1e-6:  # noqa: ASYNC110
+            await asyncio.sleep(min(left_s, TICK_S))
+        if not quota.is_used_up:
+            await asyncio.sleep(TICK_S)
+        if quota.is_used_up:
+            self._reach_count(quota.all_due_at)
+        else:
+            quota.ends_with_last_response = True
 
     async def _end_window(self, at):
         context = self._context
@@ -258,10 +276,8 @@ class _Run:
                 context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
             took_ms = (ended - started) * 1000
             self._recorder.on_request(LOCUST_ROWS[kind][0], took_ms, failure, late_us, node, began=due or started)
-            if context.quota is not None and context.quota.end_request(due or started):
-                self._recorder.end_window(ended)
-                self._has_reached_count = True
-                self._stop_requested.set()
+            if context.quota is not None and context.quota.end_request(due or started, ended):
+                self._reach_count(ended)
         return failure
 
 

@@ -105,8 +105,10 @@ class DistributedRun(BaseRun):
             self._broadcast(self._end_message)
 
     def set_rate(self, rate: float) -> None:
+        first_user = 0
         for worker, users in zip(self._workers, self._users_per_worker(self._workers), strict=True):
-            self._master.send(worker, UseRate(self._rate_for_users(rate, users)))
+            self._master.send(worker, UseRate(self._share_of_rate(rate, first_user, users)))
+            first_user += users
 
     def set_users(self, users: int) -> None:
         self._broadcast(UseUsers(users))
@@ -215,7 +217,9 @@ class DistributedRun(BaseRun):
         plan, master, workers = self._plan, self._master, list(self._workers)
         first_user = 0
         for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
-            part = replace(plan, rate=self._rate_for_users(plan.rate, users)) if plan.rate is not None else plan
+            part = plan
+            if plan.rate is not None:
+                part = replace(part, rate=self._share_of_rate(plan.rate, first_user, users))
             if plan.count is not None:
                 part = replace(part, count=share_of_count(plan.count, first_user, users, plan.users))
             share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
@@ -248,8 +252,12 @@ class DistributedRun(BaseRun):
         users, count = self._plan.users, len(workers)
         return [users // count + (index < users % count) for index in range(count)]
 
-    def _rate_for_users(self, rate: float, users: int) -> float:
-        return rate * users / max(self._plan.users, 1)
+    def _share_of_rate(self, rate: float, first_user: int, users: int) -> float:
+        """Return a worker's rate: by its users or, so that all need the same time, by its share of the count."""
+        plan = self._plan
+        if plan.count:
+            return rate * share_of_count(plan.count, first_user, users, plan.users) / plan.count
+        return rate * users / max(plan.users, 1)
 
     def _begin_load(self, runner: Any) -> SampleEmitter:
         """Have the workers create their users, and then let all begin at the same moment."""
