@@ -20,9 +20,11 @@ from confman_tui.results.model import Measure, RunSeries, ScenarioResult, Series
 from confman_tui.results.pacing import THINK_TIME, pacer_of
 from confman_tui.results.statistics.curve import (
     MIN_KNEE_POINTS,
+    MIN_REQUESTS_PER_USER,
     CurveShape,
     LinearFit,
     achieved_rate,
+    has_too_small_count,
     is_whole_step,
     knee_of,
     median_rps,
@@ -61,7 +63,7 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
         metrics += [slope for slope in slopes if slope]
     elif len(usable_points(series)) >= MIN_KNEE_POINTS:
         metrics.append(_knee_summary(series))
-    return metrics + _failed_steps_summary(series) + _standstills_summary(series)
+    return metrics + _failed_steps_summary(series) + _standstills_summary(series) + _small_count_summary(series)
 
 
 def think_time_text(series: RunSeries) -> str:
@@ -90,6 +92,16 @@ def _standstills_summary(series: RunSeries) -> list[HeadlineMetric]:
         return []
     steps = name_list([step_value_text(series.kind, point.value) for point in left_out])
     return [HeadlineMetric(HeadlineTopic.OTHER, f"left out because {LOAD_STOOD_STILL}: {steps}")]
+
+
+def _small_count_summary(series: RunSeries) -> list[HeadlineMetric]:
+    """Say from which step on the count was too small, and which count is enough for all."""
+    users = [point.value for point in series.points if has_too_small_count(series, point)]
+    if not users:
+        return []
+    text = f"too few requests to show a knee from {step_value_text(series.kind, min(users))} on"
+    advice = f": that takes --count {MIN_REQUESTS_PER_USER * max(users)}"
+    return [HeadlineMetric.with_detail(HeadlineTopic.OTHER, text, advice)]
 
 
 def _has_failed_requests(point: SeriesPoint) -> bool:

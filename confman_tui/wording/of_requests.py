@@ -24,7 +24,14 @@ from confman_tui.results.client_findings import (
     RequestsThrottled,
 )
 from confman_tui.results.findings import LocustfileProblem, LocustfileRan
-from confman_tui.results.reasons.statements import CountNotReached, NeverSent, NoSuccess, RequestsHung, SearchThrottled
+from confman_tui.results.reasons.statements import (
+    CountNotReached,
+    FewerRequestsThanUsers,
+    NeverSent,
+    NoSuccess,
+    RequestsHung,
+    SearchThrottled,
+)
 from confman_tui.wording.base import (
     Advice,
     AdviceContext,
@@ -61,6 +68,14 @@ class CountNotReachedWording(Wording[CountNotReached]):
 
     def sentence(self, found: CountNotReached, names: NodeNames) -> str:
         return f"the duration was over after {found.sent:,} of {counted(found.count, 'request')}"
+
+
+class FewerRequestsThanUsersWording(Wording[FewerRequestsThanUsers]):
+    advice = Advice("fewer requests than users", "raise --count, or lower --users")
+
+    def sentence(self, found: FewerRequestsThanUsers, names: NodeNames) -> str:
+        idle = found.users - found.count
+        return f"{found.users:,} users shared {counted(found.count, 'request')}, so at least {idle:,} sent none"
 
 
 class NeverSentWording(Wording[NeverSent]):

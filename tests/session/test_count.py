@@ -4,13 +4,18 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.commands.compare import compare_all, sides_of
+from confman_tui.presentation.building.count_time import time_tile
 from confman_tui.presentation.building.run_pages import series_page
+from confman_tui.results.comparison.model import ComparisonVerdict, SidesFlaw
+from confman_tui.results.series_text import series_headline_texts
 from confman_tui.session.events import SeriesEnded
 from confman_tui.storage.files.summary import read_summary
 from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.run_store import RunStore
 from tests.support.simulation import engine
 from tests.support.simulation.session import run_command
-from tests.support.timed_cluster import TimedCluster, constant, every
+from tests.support.timed_cluster import TimedCluster, all_hang, constant, every, queue
 
 pytestmark = [pytest.mark.usefixtures("simulation", "few_keys"), pytest.mark.heavy]
 IN_A_ROW = "--scenario write-stress-10u --users 1"
@@ -85,3 +90,103 @@ async def test_runs_are_compared_if_their_counts_are_equal_however_long_they_too
         latency_s[0] = 0.06
         ended = await run_command(f"{IN_A_ROW} --count {second_count}", cluster)
     assert (ended.result.comparison is not None) == is_compared
+
+
+@pytest.mark.parametrize(
+    ("server", "rate", "count"),
+    [
+        (lambda: constant(0.05), 50, 100),
+        (lambda: constant(0.05), 30, 200),
+        (lambda: constant(0.05), 100, 7),
+        (lambda: constant(0.001), 10, 1),
+        (lambda: constant(1.5), 50, 100),
+        (lambda: every(100, 1.9, otherwise=0.05), 50, 100),
+    ],
+    ids=["keeps up", "endless fraction", "short", "one", "slow", "last hangs"],
+)
+@pytest.mark.parametrize("warmup_s", [0, 1])
+async def test_a_server_that_keeps_up_reaches_the_rate(server, rate, count, warmup_s):
+    line = f"--scenario read-10u --rate {rate} --count {count} --warmup {warmup_s} --threshold 'read.rps>={rate}'"
+    ended, _ = await run_on(server(), line)
+    assert ended.exit_code == 0
+    assert ended.result.outcome.rps == pytest.approx(rate, abs=0.001)
+
+
+@pytest.mark.parametrize(
+    ("server", "load", "true_rps", "time_s"),
+    [
+        (lambda: queue(100), "--users 50 --count 100 --warmup 2", 100, 1),
+        (lambda: queue(100), "--users 300 --count 100 --warmup 2", 100, 3),
+        (lambda: constant(0.1), "--users 10 --count 10 --warmup 1", 100, 0.1),
+        (lambda: constant(0.09), "--users 1 --count 1 --warmup 1", 11.1, 0.09),
+        (lambda: queue(100), "--rate 200 --count 100 --warmup 2", 100, 2.5),
+        (lambda: queue(100), "--rate 200 --count 100 --warmup 2 --users 50", 100, 1),
+        (lambda: queue(25), "--rate 50 --count 100", 25, 4),
+        (lambda: queue(5), "--rate 1000 --count 20", 5, 4),
+        (lambda: queue(700), "--rate 1000 --count 100", 700, 0.143),
+        (lambda: constant(0.2), "--rate 1000 --count 10 --users 1", 5, 2),
+        (lambda: constant(1), "--rate 50 --count 1", 1, 1),
+    ],
+)
+async def test_the_throughput_is_what_the_server_can_deliver(server, load, true_rps, time_s):
+    ended, _ = await run_on(server(), f"--scenario read-10u --request-timeout 10s {load}")
+    assert ended.result.outcome.rps == pytest.approx(true_rps, rel=0.03)
+    shown = time_tile(ended.result).number
+    assert shown.value / (1000 if shown.unit == "ms" else 1) == pytest.approx(time_s, rel=0.03)
+
+
+async def test_a_count_that_its_duration_cuts_short_leaves_out_the_backlog():
+    ended, _ = await run_on(queue(50), "--scenario read-10u --users 40 --count 110 --duration 1.5")
+    assert ended.result.outcome.requests == 110
+    assert ended.result.outcome.rps == pytest.approx(50, rel=0.03)
+
+
+@pytest.mark.parametrize(
+    ("server", "count", "begins"),
+    [
+        (lambda: constant(0.1), 20, "too few requests to show a knee from 5 users on: that takes --count 190"),
+        (lambda: queue(100), 189, "too few requests to show a knee from 19 users on"),
+        (lambda: queue(100), 190, "knee at 2 users"),
+    ],
+)
+async def test_a_knee_takes_ten_requests_for_each_user(server, count, begins):
+    ended, _ = await run_on(server(), f"--scenario read-10u --users 2,5,19 --count {count}")
+    (event,) = ended.recorded.of(SeriesEnded)
+    (text,) = series_headline_texts(event.series)
+    assert text.startswith(begins)
+
+
+@pytest.mark.parametrize(
+    ("load", "warnings"),
+    [
+        ("--count 9", ["10 users shared 9 requests, so at least 1 sent none"]),
+        ("--count 10", []),
+        ("--count 9 --rate 9", []),
+    ],
+)
+async def test_fewer_requests_than_users_is_a_warning_without_a_rate(load, warnings):
+    ended, _ = await run_on(constant(0.02), f"--scenario read-10u {load} --json")
+    (run,) = ended.document["scenarios"]
+    assert (ended.exit_code, [reason["text"] for reason in run["reasons"]]) == (0, warnings)
+
+
+@pytest.mark.parametrize(
+    ("load", "old", "new", "verdict"),
+    [
+        ("--users 4", constant(0.004), all_hang(0, 0.5, otherwise=0.004), SidesFlaw.TOO_SHORT),
+        ("--users 4", all_hang(0, 0.9, otherwise=0.004), constant(0.004), SidesFlaw.TOO_SHORT),
+        ("--users 4", constant(0.004), constant(0.05), ComparisonVerdict.WORSE),
+        ("--users 4", constant(0.05), constant(0.004), ComparisonVerdict.BETTER),
+        ("--rate 200", constant(0.004), all_hang(0, 0.5, otherwise=0.004), SidesFlaw.TOO_SHORT),
+        ("--rate 100", constant(0.004), constant(0.05), ComparisonVerdict.WORSE),
+    ],
+)
+async def test_a_hiccup_in_a_short_run_is_no_verdict(load, old, new, verdict):
+    async with TimedCluster(old) as cluster:
+        await run_command(f"--scenario read-10u {load} --count 100 --label old", cluster)
+        cluster.begin_anew(new)
+        await run_command(f"--scenario read-10u {load} --count 100 --label new", cluster)
+    (comparison,), _ = compare_all(*sides_of(RunStore(Path("results")), ["old..new"]))
+    rows = [row for row in comparison.metrics if row.metric.name in ("rps", "p50_us")]
+    assert verdict in {row.left_out or row.verdict for row in rows}
+    assert any(row.better_side for row in rows) == (verdict is not SidesFlaw.TOO_SHORT)

@@ -31,6 +31,13 @@ class TimedCluster(Whole):
         self._others = others
         self._began = None
 
+    def begin_anew(self, takes):
+        """Follow this rule from the next request on, with a new time and log. Return that log."""
+        self.log = []
+        self._takes = takes
+        self._began = None
+        return self.log
+
     async def _answer(self, node, method, path, body):
         is_load = "/config/" in path and "httpx" not in node.latest_head
         is_redirected = method == "PUT" and node is not self.nodes[self.leader]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
-from statistics import fmean
+from math import inf
+from statistics import fmean, median
 from typing import Literal
 
 import msgspec
@@ -27,6 +28,8 @@ _MIN_SUCCESSES_OF_NODE = 10
 _MIN_SILENT_SHARE = 0.25
 _MIN_SILENT_S = 2.0
 """A busy node misses polls for moments. One that is silent for this long, and for that share of a run, was absent."""
+_HICCUP_S = 1.0
+"""For how long an unchanged cluster may hold up its requests now and then, as for a slow fsync."""
 
 
 class Flaw(StrEnum):
@@ -76,6 +79,9 @@ class RunConditions(msgspec.Struct, frozen=True):
     """The failed requests that are the cluster's, and are known to be outside any fault or election."""
     is_broken: bool = False
     """Whether it ran to its end without any success, which neither a fault nor the client explains."""
+    counted_s: float | None = None
+    """The window's length, if a count and not a duration has decided it."""
+    has_rate: bool = False
 
 
 def conditions_of(result: ScenarioResult, seconds: Sequence[SecondsBucket] = ()) -> RunConditions:
@@ -94,6 +100,8 @@ def conditions_of(result: ScenarioResult, seconds: Sequence[SecondsBucket] = ())
         requests=result.outcome.requests,
         counted_failures=_counted_failures(result, flaw, seconds),
         is_broken=_is_broken(result, flaw),
+        counted_s=result.outcome.measured_s if result.outcome.requests == result.count else None,
+        has_rate=result.rate is not None,
     )
 
 
@@ -187,6 +195,19 @@ def side_with_slow_node(old: Sequence[RunConditions], new: Sequence[RunCondition
     if fmean(after) >= LARGE_FACTOR * fmean(before):
         return "new"
     return "old" if fmean(before) >= LARGE_FACTOR * fmean(after) else None
+
+
+def are_too_short(old: Sequence[RunConditions], new: Sequence[RunConditions]) -> bool:
+    """Return whether one hiccup can explain any difference in the speed of runs with a count.
+
+    Example: 100 requests take 0.1 s, or 0.6 s if the server halts once. But no halt explains 0.1 s against 1.5 s. A
+    rate sets the length whatever happens, so such runs are only too short if a hiccup can cover all of one."""
+    lengths_s = []
+    for runs in (old, new):
+        counted_s = [run.counted_s for run in runs if run.counted_s is not None]
+        lengths_s.append(median(counted_s) if counted_s else inf)
+    short_s = _HICCUP_S if any(run.has_rate for run in (*old, *new)) else 2 * _HICCUP_S
+    return min(lengths_s) < short_s and max(lengths_s) - min(lengths_s) < _HICCUP_S
 
 
 def was_busier(runs: Sequence[RunConditions], others: Sequence[RunConditions]) -> bool:

@@ -171,6 +171,11 @@ def _none_if_negative(key_count: int) -> int | None:
     return key_count if key_count >= 0 else None
 
 
+def is_of_speed(metric: ComparedMetric) -> bool:
+    """Return whether the metric is a throughput, a latency or the client stall."""
+    return metric.unit in (ComparisonUnit.PER_SECOND, ComparisonUnit.MICROSECONDS) or metric.name == CLIENT_STALL.name
+
+
 def metrics_to_compare(samples: Sequence[MetricValues]) -> list[ComparedMetric]:
     """Return the metrics that any sample has. If all have reads and writes, their latencies are compared separately."""
     all_are_mixed = all(values.get("reads_p50_us") and values.get("writes_p50_us") for values in samples)

@@ -64,6 +64,8 @@ class SidesFlaw(StrEnum):
     """A client stall lasts as long as requests fail, which cold nodes or a busy machine can explain."""
     OVERLAP = "the runs overlap"
     """The runs of one side differ as much as the sides."""
+    TOO_SHORT = "too short"
+    """One hiccup can explain the difference between runs with a small count."""
 
 
 class NoiseBand(msgspec.Struct, frozen=True):

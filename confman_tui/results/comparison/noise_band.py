@@ -6,7 +6,8 @@ single run's tails scatter too much. For repeats whose ranges are apart it start
 
 Whatever else could have slowed a side widens the band in that direction. Cold nodes or a busy machine double it, as
 unchanged suites then differed by up to 3.8. Reads from a node in another role double it once more, since on the demo
-cluster that alone makes a factor of 2. More keys multiply it by their ratio. A run with a flaw is left out.
+cluster that alone makes a factor of 2. More keys multiply it by their ratio. A run with a flaw is left out,
+and so are runs whose count makes them so short that one hiccup decides their speed.
 
 Example: the new side's reads take 6 times as long. Only it ran on cold nodes, and it began with 1,500 keys against
 1,000. The band reaches from 2.5 × 2 × 1.5 = 7.5 times slower to 2.5 times as fast, so there is no verdict.
@@ -31,6 +32,7 @@ from confman_tui.results.comparison.conditions import (
     MIN_SUCCESSES,
     Flaw,
     RunConditions,
+    are_too_short,
     read_roles_differ,
     side_with_slow_node,
     was_busier,
@@ -43,6 +45,7 @@ from confman_tui.results.comparison.metrics import (
     SPEED_METRIC_NAMES,
     Sample,
     centre_of,
+    is_of_speed,
     known_values,
 )
 from confman_tui.results.comparison.model import (
@@ -118,6 +121,8 @@ def with_noise_band(
     if left_out is None:
         old_runs = old_runs.without_flawed(row.metric)
         new_runs = new_runs.without_flawed(row.metric)
+        if is_of_speed(row.metric) and are_too_short(old_runs.conditions, new_runs.conditions):
+            left_out = SidesFlaw.TOO_SHORT
     band = _band_of(row.metric, old_runs, new_runs, are_repeats=are_repeats)
     if band is None:
         return row

@@ -11,13 +11,12 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from statistics import median
 
-from confman_tui.results.comparison.metrics import CLIENT_STALL, FAILURE_RATE, including_zero
-from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, MetricComparison, OldOrNew
+from confman_tui.results.comparison.metrics import FAILURE_RATE, including_zero, is_of_speed
+from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, OldOrNew
 
 _CLEAR_FACTOR = 2.0
 _CLEAR_DIFFERENCE = 0.05
 """Failure rates differ clearly by `_CLEAR_FACTOR`, or by this share of the requests."""
-_SPEED_UNITS = (ComparisonUnit.PER_SECOND, ComparisonUnit.MICROSECONDS)
 
 
 def side_with_more_failures(old_rates: Sequence[float], new_rates: Sequence[float]) -> OldOrNew | None:
@@ -54,9 +53,8 @@ def without_unproven_verdicts(
     for row in rows:
         name = row.metric.name
         row = replace(row, old_is_lower_bound=name in old_lower_bounds, new_is_lower_bound=name in new_lower_bounds)
-        is_speed = row.metric.unit in _SPEED_UNITS or name == CLIENT_STALL.name
         lower_value_is_bound = row.old_is_lower_bound if (row.shift or 0.0) > 0 else row.new_is_lower_bound
-        if is_speed and failing is not None and row.better_side == failing:
+        if is_of_speed(row.metric) and failing is not None and row.better_side == failing:
             row = withheld(row, ComparisonVerdict.FAILURES_DIFFER)
         elif lower_value_is_bound and row.better_side is not None:
             row = withheld(row, ComparisonVerdict.LOWER_BOUND)

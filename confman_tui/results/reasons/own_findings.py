@@ -27,6 +27,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.model import Repetition, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.reasons.statements import (
     CountNotReached,
+    FewerRequestsThanUsers,
     GeneratorWasLimit,
     NeverSent,
     NoRateSustained,
@@ -125,10 +126,15 @@ def _threshold_findings(run: ScenarioResult, *, has_unmeasured_run: bool) -> Ite
 
 
 def _count_findings(run: ScenarioResult) -> Iterator[Finding]:
-    """Warn if the duration ended a run before its count. A stop and a lost worker have findings of their own."""
+    """Warn if the duration ended a run before its count; a stop and a lost worker have findings of their own. Warn too
+    if the count left users without a request, unless there was a rate, whose users are only a reserve."""
+    if run.count is None:
+        return
     outcome = run.outcome
-    if run.count is not None and outcome.requests < run.count and not (outcome.stopped_early or outcome.invalid):
+    if outcome.requests < run.count and not (outcome.stopped_early or outcome.invalid):
         yield Finding.of_statement(EXIT_OK, CountNotReached(sent=outcome.requests, count=run.count))
+    if run.rate is None and run.count < run.users:
+        yield Finding.of_statement(EXIT_OK, FewerRequestsThanUsers(count=run.count, users=run.users))
 
 
 def _uncounted_request_findings(run: ScenarioResult) -> Iterator[Finding]:

@@ -40,6 +40,12 @@ class CountNotReached(Statement, frozen=True):
     count: int
 
 
+class FewerRequestsThanUsers(Statement, frozen=True):
+    kind = "fewer_requests_than_users"
+    count: int
+    users: int
+
+
 class RequestsHung(Statement, frozen=True):
     kind = "requests_hung"
     count: int

@@ -27,6 +27,7 @@ from confman_tui.results.statistics.two_samples import t_quantile
 MIN_KNEE_POINTS = 3
 MIN_KNEE_DISTANCE = 0.15
 """A knee's minimum distance from the straight line, as a share of the curve's height; less is noise."""
+MIN_REQUESTS_PER_USER = 10
 _LEVEL_RATIO = 1.1
 """Throughputs that differ by less than this factor are level."""
 _MIN_SHARE_OF_RATE = 0.97
@@ -110,12 +111,22 @@ def fit_line(xs: Sequence[float], ys: Sequence[float]) -> LinearFit | None:
 
 def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
     """Return the steps that were completed and had successful requests, unless the load generator was at its limit or
-    stood still."""
+    stood still, or the count was too small for the step's users."""
     return tuple(
         point
         for point in series.points
-        if len(point.results) == len(series.scenarios) and all(map(_is_usable, point.results))
+        if len(point.results) == len(series.scenarios)
+        and all(map(_is_usable, point.results))
+        and not has_too_small_count(series, point)
     )
+
+
+def has_too_small_count(series: RunSeries, point: SeriesPoint) -> bool:
+    """Return whether a step in a series of users had so few requests for each that its users were idle for much of it.
+
+    Example: 95 users send 100 requests in two rounds, as 50 users do. So throughput levels off on any server."""
+    count = point.results[0].count
+    return series.kind is SeriesKind.USERS and count is not None and count < MIN_REQUESTS_PER_USER * point.value
 
 
 def _is_usable(result: ScenarioResult) -> bool:
