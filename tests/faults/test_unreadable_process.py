@@ -27,14 +27,15 @@ def make_unreadable(request, monkeypatch):
         raise request.param
 
     def make_unreadable(pid, question):
-        real = getattr(psutil.Process, question)
+        owner = psutil._psplatform.Process if question == "create_time" else psutil.Process
+        real = getattr(owner, question)
 
         def ask(process, *arguments, **keywords):
             asked = arguments[:1] if question == "__init__" else (process.pid,)
             return (fail if asked == (pid,) else real)(process, *arguments, **keywords)
 
         ask.__dict__.update(real.__dict__)
-        monkeypatch.setattr(psutil.Process, question, ask)
+        monkeypatch.setattr(owner, question, ask)
         monkeypatch.setattr(psutil, "net_connections", fail)
 
     return make_unreadable

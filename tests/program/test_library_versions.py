@@ -62,12 +62,13 @@ def test_the_searches_find_what_is_planted():
 
 
 @pytest.mark.parametrize(
-    "name", ["load.locust_support.locust_hacks", "load.transport.node_socket", "tui.textual_hacks"]
+    "name",
+    ["load.locust_support.locust_hacks", "load.transport.node_socket", "tui.textual_hacks", "core.machine.processes"],
 )
 def test_each_private_name_is_listed(name):
     prepare_locust()
     module = import_module(f"confman_tui.{name}")
-    listed = {reference.rpartition(".")[2] for reference in module.PRIVATE_NAMES}
+    listed = {reference.replace(":", ".").rpartition(".")[2] for reference in module.PRIVATE_NAMES}
     optional = chain.from_iterable(getattr(module, "_PARTIAL_UPDATE_NAMES", {}).values())
     assert foreign_private_names(Path(module.__file__).read_text()) - {*listed, *optional} == set()
 

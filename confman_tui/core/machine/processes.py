@@ -7,6 +7,11 @@ import subprocess
 
 import psutil
 
+from confman_tui.core.private_names import require_private_names
+
+PRIVATE_NAMES = ("psutil:_psplatform",)
+require_private_names("psutil", PRIVATE_NAMES, oldest="7.1.2", newest="7.2")
+
 PROCESS_ERRORS = (psutil.Error, OSError, RuntimeError, SystemError)
 """What psutil may raise when asked about a process. On macOS, it passes on the errors of its system calls as they are,
 for one that may not be read or is exiting. Catch them for each process, so that one does not hide the others."""
@@ -35,9 +40,12 @@ def identity_of(pid: int) -> str:
 
 
 def _identity(process: psutil.Process) -> str:
-    """psutil hashes the pid and the start time as the kernel has recorded it. Numbers hash alike in every process."""
-    process.create_time()  # raises if the start can't be read, which the hash would not show
-    return f"{abs(hash(process)):x}"
+    """Hash the pid and the start time as the kernel has recorded it: since the boot on Linux, by the clock of that
+    moment on macOS. psutil has no public name for that time, and from 8.0 on hashes a process by its pid alone.
+
+    Saved claims and runs hold the result, so the formula must stay. Numbers hash alike in every process."""
+    started = psutil._psplatform.Process(process.pid).create_time(monotonic=True)  # type: ignore[attr-defined]
+    return f"{abs(hash((process.pid, started))):x}"
 
 
 def still_runs(pid: int, identity: str) -> bool | None:
