@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import codecs
 import io
+import re
 import sys
 import time
 import traceback
@@ -430,6 +431,41 @@ class PasteTimeoutParser(XTermParser):
             yield from self.feed(BRACKETED_PASTE_END)
 
 
+class TerminalParser(PasteTimeoutParser):
+    """Takes the terminal's bytes, one character for each, and decodes them itself, in the terminal's encoding.
+
+    Textual 8.2 decodes first, and insists on UTF-8. But an old-style mouse report is ``ESC [ M`` and three raw bytes:
+    button, column and row. Beyond column 95 they decode to fewer characters, and what follows is taken for keys. So
+    each report is first replaced by a blank one, which Textual ignores, as it does all reports of that style.
+
+    A read may end within a report. Its start is passed on at once, since ``ESC`` may be the Escape key, and is also
+    kept for `QUIET_S`, to recognize the rest. Example: ``ESC [`` and then ``M C \\x84 2 q`` press only ``q``.
+    """
+
+    REPORT = re.compile(r"\x1b\[M[^\x1b]{0,3}")
+    UNFINISHED_REPORT = re.compile(r"\x1b(\[(M[^\x1b]{0,2})?)?\Z")
+    BLANK_REPORT = "\x1b[M   "
+
+    def __init__(self, debug: bool = False) -> None:
+        super().__init__(debug)
+        self._decoder = codecs.getincrementaldecoder(sys.stdin.encoding)("ignore")
+        self._report_start = ""
+
+    def feed(self, data: str) -> Iterable[Message]:
+        if not data:  # the end of the input
+            return super().feed(data)
+        passed_on = self._report_start if time.monotonic() - self._last_input_at <= self.QUIET_S else ""
+        raw = passed_on + data
+        unfinished = self.UNFINISHED_REPORT.search(raw)
+        self._report_start = unfinished[0] if unfinished else ""
+        if passed_on and self.REPORT.match(raw):
+            super().feed(self.BLANK_REPORT)  # drops the keys that Textual makes of the start, if it still has that
+        else:
+            raw = data
+        text = self._decoder.decode(self.REPORT.sub(self.BLANK_REPORT, raw).encode("latin-1"))
+        return super().feed(text) if text else ()
+
+
 class HangupSafeDriver(LinuxDriver):
     """Textual's driver, changed to end the app when its terminal is gone, and to resume after any stop. In Textual 8.2
     a write error ends the writer thread, whose full queue then blocks the event loop; after SIGSTOP it starts a second
@@ -455,10 +491,8 @@ class HangupSafeDriver(LinuxDriver):
 
     def run_input_thread(self) -> None:
         """Read keys until the app ends. A closed terminal quits the app as an interruption, not as a crash."""
-        linux_driver.XTermParser = PasteTimeoutParser  # type: ignore[attr-defined]
-        # Textual insists on UTF-8: an umlaut typed in Latin-1, or an old terminal's mouse, would end the app.
-        decoder = partial(codecs.getincrementaldecoder(sys.stdin.encoding), "ignore")
-        vars(linux_driver)["getincrementaldecoder"] = lambda _: decoder
+        linux_driver.XTermParser = TerminalParser  # type: ignore[attr-defined]
+        vars(linux_driver)["getincrementaldecoder"] = lambda _: codecs.getincrementaldecoder("latin-1")
         try:
             super().run_input_thread()
         except OSError:

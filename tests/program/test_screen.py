@@ -88,6 +88,7 @@ def test_a_screen_that_was_written_over_is_drawn_again_and_its_end_says_what_sta
 
             drawn_after(lambda: screen.press("\x0c"))
             drawn_after(lambda: os.write(screen.main, "äÿ\x0c".encode("latin-1")))
+            drawn_after(lambda: os.write(screen.main, b"\x1b[MC\x842\x0c"))  # an old-style mouse report
             for stop in (signal.SIGSTOP, signal.SIGTSTP):
                 screen.process.send_signal(stop)
                 wait_for(lambda: psutil.Process(screen.process.pid).status() == psutil.STATUS_STOPPED, "the stop")
