@@ -130,6 +130,16 @@ class _NodeScraper:
         return body
 
 
+async def highest_commit_count(
+    nodes: Iterable[str], clock: Clock, tls: ssl.SSLContext, metrics: Metrics, auth_headers: Mapping[str, str]
+) -> int | None:
+    """Scrape the nodes now, and return the highest count of committed entries; None if no node reports one."""
+    scrapers = [_NodeScraper(node, clock, tls, metrics, auth_headers) for node in nodes]
+    scrapes = await asyncio.gather(*(scraper.scrape(is_balancer=False) for scraper in scrapers))
+    counts = [scrape.health.commits for scrape in scrapes if scrape.health is not None]
+    return max((count for count in counts if count is not None), default=None)
+
+
 class Scraper:
     """Scrapes each node when it is due, but only after a poll, so that a node that is down is left alone."""
 

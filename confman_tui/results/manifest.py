@@ -15,7 +15,7 @@ from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.settings.scenarios import shown_run_name
 
-SCHEMA_VERSION = 9
+SCHEMA_VERSION = 10
 """Version of ``run.json``, to be raised by one with every addition."""
 _FIRST_VERSION_WITH_WINDOW = 8
 _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE = 9
@@ -209,6 +209,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     suite_entries_before: int | None = None
     """Keys in the cluster before the suite's first run."""
     suite_started: float | None = None
+    commits_before: int | None = None
+    """The most entries that a Confman node had committed since its start, before the seeding for the run or for its
+    suite, series or first repeat; None if unknown."""
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""

@@ -38,7 +38,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
+from confman_tui.results.comparison.new_nodes import cold_sides
 from confman_tui.results.comparison.notes import notes_on_sides, omitted_percentiles_text, too_few_samples_text
 from confman_tui.results.comparison.pooling import PooledSamples, pool_result, pool_runs, summarize_side
 from confman_tui.results.comparison.pooling import SavedRun as SavedRun
@@ -108,11 +108,10 @@ def _compare_pooled(
     old_samples, new_samples = independent_samples(before.samples, after.samples)
     old = summarize_side(before, len(old_samples))
     new = summarize_side(after, len(new_samples))
-    on_new_nodes = side_on_new_nodes(old.manifests, new.manifests, saved)
-    if on_new_nodes:
-        text = new_nodes_text(old.manifests, new.manifests, saved)
+    why_cold = cold_sides(old.manifests, new.manifests, saved)
+    for side, text in why_cold.items():
         brief = "the nodes may have been cold"
-        notes.append(ComparisonNote(text, brief, NoteRank.HANDICAP, on_new_nodes, Handicap.NEW_NODES))
+        notes.append(ComparisonNote(text, brief, NoteRank.HANDICAP, side, Handicap.NEW_NODES))
     notes += notes_on_sides(old, new)
 
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
@@ -124,7 +123,7 @@ def _compare_pooled(
         metrics,
         old_samples,
         new_samples,
-        on_new_nodes=on_new_nodes,
+        cold_sides=why_cold,
         with_more_keys=None if anyway else _side_with_more_keys(old, new),
         are_comparable=not (anyway and _obstacles(before, after)),
     )
@@ -143,7 +142,7 @@ def _compare_pooled(
         cluster_differences=tuple(difference for difference in differences if difference not in reasons),
         omitted_metrics_note=omitted,
         ranked_notes=tuple(notes),
-        on_new_nodes=on_new_nodes,
+        on_new_nodes=next(iter(why_cold), None),
     )
 
 

@@ -1,12 +1,14 @@
 """Finds out whether only one side of a comparison was measured on cold nodes.
 
 Confman's nodes are several times slower while .NET compiles, which it does under load: idle time helps little. So they
-count as warm after a minute of load, which we add up from the saved runs on the same nodes. Other systems' nodes count
-as warm a minute after their start. In names, *new* nodes are cold nodes, on either side."""
+count as warm after a minute of load, which we add up from the saved runs on the same nodes. That misses the load of
+other tools and output folders, so a side is also cold if only its nodes had committed few entries. Other systems' nodes
+count as warm a minute after their start. In names, *new* nodes are cold nodes, on either side."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from math import inf
 from statistics import median_low
 
 from confman_tui.results.comparison.model import OldOrNew
@@ -15,39 +17,79 @@ from confman_tui.results.related_runs import without_copies
 from confman_tui.results.run_kind import RunKind
 
 NEW_FOR_S = 60.0
+_WARM_AFTER_COMMITS = 1000
+"""A new cluster has committed 1 entry, and the default scenarios, which warm it, add 2,000 to 3,500."""
 _KINDS_WITH_LOAD = (RunKind.SCENARIO, RunKind.STEP, RunKind.DRILL)
 _START_TOLERANCE_S = 2.0
 """Two sessions can find start times for one process that differ by this much."""
 
 
+def cold_sides(
+    old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()
+) -> dict[OldOrNew, str]:
+    """Return each side that cold nodes may have slowed, with a sentence that says why we think so. ``saved`` are the
+    other runs of the output folder.
+
+    Each of two rules names at most one side, and neither overrules the other. Example: another tool has warmed the old
+    side's nodes, and the new side's were restarted and then served 30 s of reads. The commits name the new side, the
+    saved runs name the old side, and the band widens both ways.
+    """
+    by_time = _cold_by_saved_load(old, new, saved) if _warms_under_load(old, new) else _cold_by_age(old, new)
+    return _cold_by_commits(old, new) | by_time
+
+
 def side_on_new_nodes(
     old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()
 ) -> OldOrNew | None:
-    """Return the side that cold nodes may have slowed. ``saved`` are the other runs of the output folder."""
-    if _warms_under_load(old, new):
-        old_s, new_s = _served_by_sides_s(old, new, saved)
-        old_is_cold = _has_served_less(old_s, new_s)
-        new_is_cold = _has_served_less(new_s, old_s)
-    else:
-        old_is_cold = any(age_s < NEW_FOR_S for age_s in _known_ages_s(old))
-        new_is_cold = any(age_s < NEW_FOR_S for age_s in _known_ages_s(new))
-    if old_is_cold == new_is_cold:
-        return None
-    return "old" if old_is_cold else "new"
+    """Return the side that cold nodes may have slowed; of two, the side whose nodes had committed little."""
+    return next(iter(cold_sides(old, new, saved)), None)
 
 
 def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()) -> str:
-    """Say which side may have run on cold nodes, and why we think so; empty if neither or both did."""
-    side = side_on_new_nodes(old, new, saved)
-    if side is None:
-        return ""
-    cold_runs = old if side == "old" else new
-    warm_runs = new if side == "old" else old
-    if _warms_under_load(old, new):
-        served_s, _ = _served_by_sides_s(cold_runs, warm_runs, saved)
-        return f"the {side} side's nodes may have been cold: saved runs show {served_s:.0f} s of load before it"
-    age_s = min(_known_ages_s(cold_runs))
-    return f"the {side} side began on new nodes, {age_s:.0f} s after their start, so they may have been cold"
+    """Say which side may have run on cold nodes, and why we think so; empty if neither did."""
+    return "; ".join(cold_sides(old, new, saved).values())
+
+
+def _cold_by_commits(old: Sequence[Manifest], new: Sequence[Manifest]) -> dict[OldOrNew, str]:
+    old_commits = _commits_before(old)
+    new_commits = _commits_before(new)
+    if old_commits is None or new_commits is None:
+        return {}
+    fewer, more = sorted((old_commits, new_commits))
+    if not fewer < _WARM_AFTER_COMMITS <= more:
+        return {}
+    side: OldOrNew = "old" if old_commits == fewer else "new"
+    return {side: f"the {side} side's nodes may have been cold: their commit count was {fewer:,}, against {more:,}"}
+
+
+def _commits_before(side: Sequence[Manifest]) -> int | None:
+    """Return the count of the side's middle run, among those that have one."""
+    counts = [run.commits_before for run in side if run.commits_before is not None]
+    return median_low(counts) if counts else None
+
+
+def _cold_by_saved_load(
+    old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest]
+) -> dict[OldOrNew, str]:
+    old_s, new_s = _served_by_sides_s(old, new, saved)
+    if _has_served_less(old_s, new_s):
+        side: OldOrNew = "old"
+    elif _has_served_less(new_s, old_s):
+        side = "new"
+    else:
+        return {}
+    served_s = old_s if side == "old" else new_s
+    return {side: f"the {side} side's nodes may have been cold: saved runs show {served_s:.0f} s of load before it"}
+
+
+def _cold_by_age(old: Sequence[Manifest], new: Sequence[Manifest]) -> dict[OldOrNew, str]:
+    old_age_s = min(_known_ages_s(old), default=inf)
+    new_age_s = min(_known_ages_s(new), default=inf)
+    age_s, other_age_s = sorted((old_age_s, new_age_s))
+    if not age_s < NEW_FOR_S <= other_age_s:
+        return {}
+    side: OldOrNew = "old" if old_age_s == age_s else "new"
+    return {side: f"the {side} side began on new nodes, {age_s:.0f} s after their start, so they may have been cold"}
 
 
 def _warms_under_load(old: Sequence[Manifest], new: Sequence[Manifest]) -> bool:

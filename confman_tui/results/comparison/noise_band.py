@@ -19,7 +19,7 @@ of the client and those during a fault or an election. A scenario that no longer
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from math import inf
 from statistics import fmean, median
@@ -103,7 +103,7 @@ def with_noise_band(
     row: MetricComparison,
     old: Sequence[Sample],
     new: Sequence[Sample],
-    on_new_nodes: OldOrNew | None,
+    cold_sides: Collection[OldOrNew],
     *,
     are_repeats: bool = False,
     are_comparable: bool = True,
@@ -112,8 +112,8 @@ def with_noise_band(
     runs that the verdict rests on. ``are_repeats`` means that a side has several runs in a row."""
     if row.verdict not in UNDECIDED_VERDICTS or row.shift is None:
         return row
-    old_runs = _Runs(old, is_cold=on_new_nodes == "old")
-    new_runs = _Runs(new, is_cold=on_new_nodes == "new")
+    old_runs = _Runs(old, is_cold="old" in cold_sides)
+    new_runs = _Runs(new, is_cold="new" in cold_sides)
     if row.metric.name == FAILURE_RATE.name:
         return _with_failure_band(row, old_runs, new_runs, are_repeats=are_repeats) if are_comparable else row
     flaw = _flaw_of_all(row.metric, new) or _flaw_of_all(row.metric, old)

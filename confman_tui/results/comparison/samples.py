@@ -17,7 +17,7 @@ the *noise band*: the range by which unchanged runs can differ, which `noise_ban
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import chain, groupby
 from typing import NamedTuple
@@ -68,14 +68,14 @@ def compare_samples(
     old: RunsBySample,
     new: RunsBySample,
     *,
-    on_new_nodes: OldOrNew | None = None,
+    cold_sides: Collection[OldOrNew] = (),
     with_more_keys: OldOrNew | None = None,
     are_comparable: bool = True,
 ) -> tuple[MetricComparison, ...]:
     """Return a row with a verdict for each metric. A metric that no test decides gets a noise band.
 
     No test is made if grouping the runs has left too few samples, or if the load generator stood still in a run. Such
-    runs are passed in only if their side has no others. ``on_new_nodes`` is the side that cold nodes may have slowed.
+    runs are passed in only if their side has no others. Cold nodes may have slowed the ``cold_sides``.
     """
     old_runs = list(chain.from_iterable(old))
     new_runs = list(chain.from_iterable(new))
@@ -90,7 +90,7 @@ def compare_samples(
     if with_more_keys is not None:
         rows = tuple(_unless_keys_can_explain(row, with_more_keys) for row in rows)
     return tuple(
-        with_noise_band(row, old_runs, new_runs, on_new_nodes, are_repeats=are_repeats, are_comparable=are_comparable)
+        with_noise_band(row, old_runs, new_runs, cold_sides, are_repeats=are_repeats, are_comparable=are_comparable)
         for row in rows
     )
 

@@ -25,6 +25,7 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
+from confman_tui.observer.scraper import highest_commit_count
 from confman_tui.session.cluster_access.connect_errors import LeaderNotListedError, LeaderNotSeenError, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
@@ -77,6 +78,8 @@ class ClusterConnection(MonitoredCluster):
         super().__init__(settings, found, local_cluster, emit, stops.activity, clock)
         self.has_compared_hashes = False
         """Whether the members' data hashes were compared before a write, and gave no reason to refuse it."""
+        self.keys_seeded_ahead = 0
+        """How many keys were seeded for runs that have not begun yet, as the dashboard does when it opens."""
         folder = next(iter(local_cluster.node_folders.values()), None) if local_cluster is not None else None
         self.file_system = FileSystem() if folder is None else file_system_of(folder)
         """Where the nodes' data is; unknown unless this program runs them."""
@@ -157,6 +160,16 @@ class ClusterConnection(MonitoredCluster):
     def nodes_started_at(self) -> float | None:
         """When the youngest node's process started, in epoch seconds; None if that is known of no node."""
         return self.incidents.restarts.detector.nodes_started_at
+
+    async def commits_before_seeding(self) -> int | None:
+        """Return the most entries that a Confman node has committed since its start, without `keys_seeded_ahead`.
+        Return None for another system, and without that metric."""
+        if self.system is not CONFMAN or self._settings.no_metrics:
+            return None
+        nodes = self.monitor.responding_nodes()
+        headers = self.system.headers(self.api_key)
+        commits = await highest_commit_count(nodes, self._clock, self._tls, self.system.metrics, headers)
+        return None if commits is None else max(0, commits - self.keys_seeded_ahead)
 
     def use_settings(self, settings: Settings) -> None:
         """Take over the parameters that the user has changed for the next runs."""

@@ -81,12 +81,13 @@ class MonitoredCluster:
         self._clock = clock
         tls_options = TlsOptions.of(settings)
         self.insecure = tls_options.insecure and needs_tls(found.nodes)
+        self._tls = context_for(found.nodes, tls_options)
         self._written_keys = WrittenKeys() if self.system.facts.is_plugin else None
         new_client = partial(
             partial(KeyByKeyClient, self._written_keys) if self._written_keys else partial(ClusterClient),
             self.api_key,
             nodes=found.nodes,
-            tls=context_for(found.nodes, tls_options),
+            tls=self._tls,
             light=not self.reads_data,
             access=replace(found.access, consistency=""),  # --consistency applies only to the measured reads
         )

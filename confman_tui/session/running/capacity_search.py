@@ -25,7 +25,7 @@ from confman_tui.session.events import Level, SeriesStepEnded
 from confman_tui.session.running.planning import SeriesStep, plan_for, planned_writes
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import run_scenario
-from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
+from confman_tui.session.running.seeding import count_commits_and_seed, reseed_if_payload_changed, reset_to_seeded
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
@@ -97,7 +97,7 @@ class _CapacitySearch:
         )
         trials = [replace(first, users=last.users)] * ceil(2 / MAX_FREE_QUOTA_SHARE)
         await preflight(session, trials, scheduled=False, heaviest=last)
-        await seed_if_needed(session)
+        await count_commits_and_seed(session)
         await reseed_if_payload_changed(session, self._scenario.workload)
         if not session.stopping():
             space = await session.cluster.dataset.quota.fetch()

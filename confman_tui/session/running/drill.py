@@ -38,7 +38,7 @@ from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan,
 from confman_tui.session.running.planning import plan_for
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce_run, as_current_run, new_run
-from confman_tui.session.running.seeding import reseed_if_payload_changed, seed_if_needed
+from confman_tui.session.running.seeding import count_commits_and_seed, reseed_if_payload_changed
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, fault_kind_of_drill
@@ -89,7 +89,7 @@ async def _prepare_load(session: Session, warmup_s: float) -> ScenarioRun | None
     if session.stopping():
         return None
     await preflight(session, [_plan_of_load(session)], fault=session.settings.fault)
-    await seed_if_needed(session)
+    await count_commits_and_seed(session)
     await reseed_if_payload_changed(session, session.settings.drill_scenario.workload)
     if await session.cluster.wait_for_leader() is None or session.stopping():
         return None

@@ -49,6 +49,8 @@ async def seed(session: Session) -> None:
         )
     if await begin_writing(session):
         await dataset.seed()
+        if not session.settings.read_only:
+            session.cluster.keys_seeded_ahead += len(dataset.keys)
 
 
 async def seed_if_needed(session: Session) -> None:
@@ -56,6 +58,14 @@ async def seed_if_needed(session: Session) -> None:
     await session.check_after_restart()  # if a restart of the cluster has lost keys, the data counts as unseeded
     if not session.cluster.dataset.seeded and not session.stops.exiting.is_set():
         await seed(session)
+
+
+async def count_commits_and_seed(session: Session) -> None:
+    """Begin a suite, a series or a lone run: note for its saved runs how many entries the nodes have committed, which
+    tells comparisons whether they were cold, and then seed the data if it is missing."""
+    session.saver.add_run_fields(commits_before=await session.cluster.commits_before_seeding())
+    await seed_if_needed(session)
+    session.cluster.keys_seeded_ahead = 0
 
 
 async def reseed_if_payload_changed(session: Session, *workloads: Workload) -> None:

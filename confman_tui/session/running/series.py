@@ -30,7 +30,12 @@ from confman_tui.session.running.fault_plan import step_duration_s
 from confman_tui.session.running.planning import SeriesStep, effective_settings, plan_for
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import run_scenario
-from confman_tui.session.running.seeding import check_volume, reseed_if_payload_changed, reset_to_seeded, seed_if_needed
+from confman_tui.session.running.seeding import (
+    check_volume,
+    count_commits_and_seed,
+    reseed_if_payload_changed,
+    reset_to_seeded,
+)
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import SWEEP
@@ -115,15 +120,18 @@ async def run_scenarios_in_turn(
     session.stops.begin_activity()
     plans = _plans_of_all_runs(session, names)
     await preflight(session, plans * session.settings.repeat)
-    await seed_if_needed(session)
+    await count_commits_and_seed(session)
     if not session.settings.payload_steps:  # now, so that a suite's readers find the keys of its writers
         await reseed_if_payload_changed(session, *(plan.workload for plan in plans))
 
     results: list[ScenarioResult] = []
-    # The suite's scenarios follow one another, so there are up to three groups: before the suite, in it, and after it.
-    for is_in_suite, group in groupby(names, lambda name: suite is None or name in suite):
+    # The suite's scenarios follow one another, and are one group. Every other scenario is a group of its own.
+    groups = groupby(names, lambda name: None if suite is None or name in suite else name)
+    for position, (_, group) in enumerate(groups):
+        if position > 0 and not session.stopping():
+            await count_commits_and_seed(session)
         scenarios = [session.settings.scenario(name) for name in group]
-        if is_in_suite and len(scenarios) > 1 and not session.is_sample:
+        if len(scenarios) > 1 and not session.is_sample:
             results += await _run_suite(session, scenarios, fresh)
         else:
             writing_names = [scenario.name for scenario in scenarios if scenario.write_share > 0]
@@ -271,7 +279,7 @@ async def run_sweep(session: Session) -> None:
     extra_keys = max(0, sizes[-1] - dataset.tier.key_count)
     await preflight(session, plans_of_one_step * len(sizes), scheduled=False, extra_keys=extra_keys)
 
-    await seed_if_needed(session)
+    await count_commits_and_seed(session)
     workloads = [session.settings.scenario(name).workload for name in SWEEP_SCENARIOS]
     await reseed_if_payload_changed(session, *workloads)
     if not session.stopping():

@@ -6,7 +6,7 @@ from msgspec import structs
 from confman_tui.commands.paired_runs import compare_all
 from confman_tui.presentation.tables.comparison_notes import brief_notes
 from confman_tui.results.comparison.documents import comparisons_document
-from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
+from confman_tui.results.comparison.new_nodes import cold_sides, new_nodes_text, side_on_new_nodes
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.run_kind import RunKind
 from tests.support.compared_runs import keep, manifest, result_of_seed
@@ -116,3 +116,45 @@ def test_runs_that_are_not_compared_warm_the_nodes_too(tmp_path, earlier_s, verd
     is_cold = verdict != "better"
     assert ("old side: the nodes may have been cold" in brief_notes(comparisons)) == is_cold
     assert ("may have been cold" in document["comparisons"][0]["notes"][0]) == is_cold
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "sides"),
+    [
+        pytest.param([3000], [1], ["new"], id="warmed elsewhere, then restarted"),
+        pytest.param([999], [1000], ["old"], id="at the limit"),
+        pytest.param([1], [999], [], id="both are cold"),
+        pytest.param([1000], [90_000], [], id="both are warm"),
+        pytest.param([None], [1], [], id="an earlier release, or no such metric"),
+        pytest.param([3000], [None], [], id="the other way round"),
+        pytest.param([None, 3000], [1, 1], ["new"], id="only some runs have a count"),
+        pytest.param([1, 4000, 8000], [2000, 6000, 10_000], [], id="in turns on the same nodes"),
+    ],
+)
+def test_a_side_is_cold_if_only_its_nodes_had_committed_under_a_thousand_entries(old, new, sides):
+    old_runs = [run_on_nodes(100, 0, commits_before=count) for count in old]
+    new_runs = [run_on_nodes(300, 200, commits_before=count) for count in new]
+    assert list(cold_sides(old_runs, new_runs)) == sides
+
+
+@pytest.mark.parametrize(("old_slower", "new_slower", "verdict"), [(4, 1, "better"), (1, 4, "worse")])
+@pytest.mark.parametrize(
+    ("earlier_s", "commits", "excused"),
+    [
+        pytest.param(0.0, (3000, 3000), (), id="neither is cold"),
+        pytest.param(0.0, (3000, 1), ("worse",), id="by the commits"),
+        pytest.param(30.0, (3000, 3000), ("better",), id="by the saved runs, which commits don't overrule"),
+        pytest.param(30.0, (3000, 1), ("better", "worse"), id="each rule names another side"),
+    ],
+)
+def test_commits_only_widen_the_band(tmp_path, earlier_s, commits, excused, old_slower, new_slower, verdict):
+    first = ClusterInfo(nodes=NODES, nodes_started=START - 900)
+    restarted = ClusterInfo(nodes=NODES, nodes_started=START + 100)
+    keep(tmp_path, "earlier", scenario="read-1u", started=START + 110, duration_s=earlier_s, cluster=restarted)
+    old_result = result_of_seed(1, slower=old_slower)
+    new_result = result_of_seed(2, slower=new_slower)
+    old = keep(tmp_path, "first", old_result, started=START, cluster=first, commits_before=commits[0])
+    new = keep(tmp_path, "second", new_result, started=START + 200, cluster=restarted, commits_before=commits[1])
+    document = comparisons_document(compare_all([old], [new])[0])
+    assert document["verdict"] == ("too few runs to say" if verdict in excused else verdict)
+    assert sum("may have been cold" in note for note in document["comparisons"][0]["notes"]) == len(excused)
