@@ -108,7 +108,7 @@ class ObserverService:
         self._recovering_nodes: set[str] = set()
         self._polling_mode = PollingMode(self._clock())
         self._probe_write_reporter = ProbeWriteReporter(
-            self._outbox, SharedWriteTimes(options.write_times), self._clock, self._poll_faster
+            self._outbox, SharedWriteTimes(options.write_times), self._clock, self._on_probe_trouble
         )
         tls = context_for(options.nodes, options.tls)
         system = SYSTEMS[options.access.system]
@@ -217,6 +217,7 @@ class ObserverService:
             case StopProbe():
                 self._may_write = False
                 await self._registers.stop_recovery_tracking()
+                self._double_check_probe()
                 await self._probe.stop()
                 self._outbox.put(ProbeStopped(), at_once=True)
             case SetWriteLogging(enabled, locustfile_probe_interval_s):
@@ -266,12 +267,26 @@ class ObserverService:
         return self._serving_endpoints()
 
     def _serving_endpoints(self) -> Sequence[str]:
-        """Return the endpoints that serve clients, preferring those that respond to polls."""
+        """Return the endpoints that serve clients, preferring those that respond to polls. While there is a leader,
+        they must also be ready: a sealed or cut-off node refuses writes however well the cluster works."""
         membership = self._view_machine.membership
-        responding = self._view_machine.view(self._clock()).responding
+        view = self._view_machine.view(self._clock())
         serving = membership.serving or membership.removed or membership.endpoints
-        serving_and_responding = [url for url in serving if url in responding]
-        return serving_and_responding or serving
+        responding = [url for url in serving if url in view.responding]
+        ready = [url for url in responding if url in view.ready] if view.leader is not None else []
+        return ready or responding or serving
+
+    def _on_probe_trouble(self, reason: str) -> None:
+        self._poll_faster(reason)
+        if self._user_probe_interval_s is not None:  # otherwise the next write follows at once
+            self._double_check_probe()
+
+    def _double_check_probe(self) -> None:
+        """Try the leader if the latest write has not been acknowledged."""
+        writes = self._probe_write_reporter
+        write_endpoint = self._view_machine.view(self._clock()).write_endpoint
+        if write_endpoint and writes.last_acknowledged_start() < (writes.last_started() or 0.0):
+            self._probe.double_check(write_endpoint)
 
     def _on_members_read(self, read: MembersRead) -> None:
         changed_membership = read.membership

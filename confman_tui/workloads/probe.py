@@ -84,6 +84,7 @@ class WriteProbe:
         self._hanging_gap_s = hanging_gap_s
         self._last_write_by_node: dict[str, tuple[asyncio.Task[None], float]] = {}
         """By node: the last write, and when it was sent."""
+        self._latest_node = ""
         self._rotation_index = -1
         self._task: asyncio.Task[None] | None = None
 
@@ -146,12 +147,21 @@ class WriteProbe:
         if self._task is not None and self._probe_s and len(self._in_flight) < self._max_in_flight:
             self._start_write(node, self._clock())
 
+    def double_check(self, leader: str) -> None:
+        """Write to the leader at once, unless the latest write went there or one is still waiting there.
+
+        A write that fails or hangs on a follower may show only that this node is broken. Until another write is
+        acknowledged, that looks like the cluster's downtime, and the next one may be due much later, or never."""
+        if leader != self._latest_node and leader not in self._in_flight.values():
+            self.write_now(leader)
+
     def _start_write(self, node: str, at: float) -> None:
         # Counted here, because the loop would otherwise be due again before the task's first step.
         self._operation_sink.started(at)
         task = start_task(self._attempt_write(node, self.sent_count, at))
         self.sent_count += 1
         self._in_flight[task] = node
+        self._latest_node = node
         self._last_write_by_node[node] = task, at
         task.add_done_callback(self._in_flight.pop)
 
