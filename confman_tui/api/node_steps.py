@@ -165,9 +165,9 @@ async def _restart(cluster: ClusterConnection, settings: Settings, target: str) 
 
 async def _stop_running_node(cluster: ClusterConnection, settings: Settings, node: str) -> FaultCycle:
     methods = cluster.incidents.injector.fault_methods
-    if why := methods.why_unsupported(FaultKind.RESTART):
-        raise UsageError(why)
     kind = FaultKind.KILL if methods.why_unsupported(FaultKind.STOP) else FaultKind.STOP
+    if why := methods.why_flags_are_missing([kind, FaultKind.RESTART]):
+        raise UsageError(why)
     return await _inject(cluster, settings, kind, node)
 
 

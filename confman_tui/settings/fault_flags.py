@@ -75,8 +75,7 @@ def _check_peer_placeholders(methods: FaultInjectionMethods) -> None:
 def _check_drill_fault(draft: SettingsDraft, methods: FaultInjectionMethods) -> None:
     fault = draft.settings.fault
     if draft.traits.runs_fault_rounds and (why := methods.why_drill_unsupported(fault)):
-        advice = "" if draft.settings.demo else "; --demo makes a cluster of its own"
-        raise UsageError(f"--fault {fault}: {why}{advice}")
+        raise UsageError(f"--fault {fault}: {why}")
     if fault == ROLLING_RESTART:
         draft.refuse_flags(["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
 
@@ -85,6 +84,7 @@ def _check_quorum_guard(draft: SettingsDraft) -> None:
     if not draft.settings.no_quorum_guard:
         return
     if not draft.settings.demo:
-        raise UsageError("--no-quorum-guard needs --demo or --launch: a cluster of your own always keeps its quorum")
+        needs = "--demo or --launch" + (", and --faults" if draft.settings.faults is None else "")
+        raise UsageError(f"--no-quorum-guard needs {needs}: a cluster of your own always keeps its quorum")
     if draft.settings.faults is None:
         raise UsageError("--no-quorum-guard is for a fault schedule: it needs --faults")

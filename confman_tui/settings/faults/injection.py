@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, Protocol
 
 import msgspec
 
+from confman_tui.core.text.numbers import name_list
 from confman_tui.settings.faults.kinds import (
     POWER_CUT,
     POWER_CUT_IS_LOCAL_TEXT,
@@ -257,9 +258,30 @@ class FaultInjectionMethods:
         """Return a clause that says why a drill with this value of ``--fault`` can't run; empty if it can."""
         if fault == POWER_CUT and not self.is_local_cluster:
             return POWER_CUT_IS_LOCAL_TEXT
-        return self.why_unsupported(fault_kind_of_drill(fault)) or (
-            self.why_unsupported(FaultKind.RESTART) if fault == ROLLING_RESTART else ""
-        )
+        kinds = [fault_kind_of_drill(fault)]
+        if fault == ROLLING_RESTART:
+            kinds.append(FaultKind.RESTART)
+        return self.why_flags_are_missing(kinds) or self.why_unsupported(kinds[0])
+
+    def why_flags_are_missing(self, kinds: Iterable[FaultKind]) -> str:
+        """Return a clause that names every flag that the user's own cluster lacks for these faults, so that one
+        refusal is enough. It is empty if none is missing, or if no flag would help."""
+        if self.is_local_cluster:
+            return ""
+        lacking = [kind for kind in kinds if kind in _KINDS_WITH_CMD_FLAG and self.why_unsupported(kind)]
+        flags = list(dict.fromkeys(flag for kind in lacking for flag in self._flags_for(kind)))
+        if not flags:
+            return ""
+        # Launched nodes may need the commands for links too.
+        local = "--demo needs" if any(kind.affects_links for kind in lacking) else "--launch and --demo need"
+        none = {1: "no such flag", 2: "neither"}.get(len(flags), "none of these")
+        return f"a cluster of your own needs {name_list(flags)}; {local} {none}"
+
+    def _flags_for(self, kind: FaultKind) -> list[str]:
+        if kind in SIGNALS and not self.injects_by_command:
+            return ["--allow-faults (or --fault-cmd, for nodes on other machines)"]
+        needed = [kind, REQUIRED_UNDO[kind]] if kind in REQUIRED_UNDO else [kind]
+        return [f"--{command}-cmd" for command in needed if command not in self.commands]
 
     def template(self, kind: FaultKind) -> tuple[str, ...]:
         """Return the command line for any node: only ``{signal}`` and ``{fault}`` are filled in."""

@@ -52,9 +52,10 @@ def random_schedule(
 
 
 def _possible(kinds: Sequence[FaultKind], methods: FaultInjectionMethods) -> list[FaultKind]:
-    """Return the kinds that can be injected and undone. If there is none, return all, so that `check` says why."""
+    """Return the kinds that can be injected and undone. If there is none, return the first, which needs the
+    fewest flags, so that `check` names those."""
     possible = [one for one in kinds if not (methods.why_unsupported(one) or methods.why_unsupported(UNDONE_BY[one]))]
-    return possible or list(kinds)
+    return possible or [kinds[0]]
 
 
 def _random_step(random: Random, kinds: Sequence[FaultKind], number: int, slot_s: float) -> FaultStep:

@@ -21,17 +21,25 @@ def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, end
         _check_quorum(schedule, nodes)
     if not methods.is_local_cluster:
         _check_one_node_stays(schedule, nodes)
+    # Last, because adding the flags would not help with any of the above.
+    if why := methods.why_flags_are_missing(kind for step in schedule for kind in _kinds_of(step)):
+        raise ScheduleError(why)
+
+
+def _kinds_of(step: FaultStep) -> list[FaultKind]:
+    """Return the step's fault, and the restart that ends it, if any."""
+    if step.kind is None:
+        return []
+    return [step.kind, FaultKind.RESTART] if step.kind.ends_process and step.has_end else [step.kind]
 
 
 def _check_means(step: FaultStep, methods: FaultInjectionMethods) -> None:
     if step.kind is None:
         return
-    if why := methods.why_unsupported(step.kind):
+    if (why := methods.why_unsupported(step.kind)) and not methods.why_flags_are_missing([step.kind]):
         raise ScheduleError(f"'{step}': {why}")
     if step.removes_node and step.target == ALL and not methods.is_local_cluster:
         raise ScheduleError(f"'{step}': {POWER_CUT_IS_LOCAL_TEXT}")
-    if step.kind.ends_process and step.has_end and (why := methods.why_unsupported(FaultKind.RESTART)):
-        raise ScheduleError(f"'{step}': {why}, so leave {'until' if step.until else 'for'} out")
 
 
 def _check_node_count(step: FaultStep, nodes: int) -> None:

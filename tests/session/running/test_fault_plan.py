@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 import pytest
@@ -34,12 +35,42 @@ def test_another_cluster_than_the_demos_needs_more():
     wrong: list[tuple[str, Given, str]] = [
         ("pause leader @1s for 1s", {}, "needs --allow-faults"),
         ("pause node:4 @1s for 1s", {"allow-faults": True}, "no node 4, the cluster has 3 nodes"),
-        ("kill leader @1s for 1s", {"allow-faults": True}, "no --restart-cmd"),
+        ("kill leader @1s for 1s", {"allow-faults": True}, "needs --restart-cmd;"),
         ("mute leader @1s for 1s", {"allow-faults": True}, "local clusters only"),
     ]
     for faults, more, said in wrong:
         with pytest.raises(UsageError, match=said):
             check_faults(resolve("bench", {**flags, **more, "faults": faults}, {}).settings)
+
+
+@pytest.mark.parametrize(
+    ("command", "given", "needed"),
+    [
+        ("bench", {"faults": "kill leader @3s for 5s"}, ["allow-faults", "restart-cmd"]),
+        ("bench", {"faults": "pause leader @1s for 1s; stop leader @3s for 5s"}, ["allow-faults", "restart-cmd"]),
+        (
+            "bench",
+            {"faults": "kill leader @3s; isolate leader @5s for 1s"},
+            ["allow-faults", "isolate-cmd", "heal-cmd"],
+        ),
+        ("bench", {"faults": "pause leader @1s for 1s", "kill-cmd": "k {port}"}, ["pause-cmd", "resume-cmd"]),
+        ("bench", {"faults": "random:3", "seed": "2"}, ["allow-faults"]),
+        ("drill", {"fault": "rolling-restart"}, ["allow-faults", "restart-cmd"]),
+    ],
+)
+def test_the_first_refusal_names_every_missing_flag(command, given, needed):
+    flags = {"nodes": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", "headless": True, **given}
+    with pytest.raises(UsageError) as refusal:
+        check_faults(resolve(command, flags, {}).settings)
+    assert re.findall(r"--(allow-faults|(?!fault)\w+-cmd)", str(refusal.value)) == needed
+    added = {name: True if name == "allow-faults" else "true {port}" for name in needed}
+    check_faults(resolve(command, {**flags, **added}, {}).settings)
+
+
+def test_no_flag_is_demanded_for_a_fault_that_only_a_local_cluster_allows():
+    flags: Given = {"nodes": "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", "faults": "pause leader @1s for 1s; kill all @3s"}
+    with pytest.raises(UsageError, match="only the nodes of --demo and --launch"):
+        check_faults(resolve("bench", flags, {}).settings)
 
 
 def test_random_faults_fit_the_run_and_are_shown_with_their_seed():

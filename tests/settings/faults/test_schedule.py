@@ -154,9 +154,9 @@ def test_schedules_that_leave_a_majority_or_end_are_accepted(text):
         ("kill leader @60s for 1s", {}, "after the end of the run, which lasts 60s in all"),
         ("kill leader @58s for 3s", {}, "'kill leader @58s for 3s' is after the end"),
         ("kill leader @1s", {"demo": False}, "needs --allow-faults"),
-        ("isolate leader @1s for 1s", {"demo": False, "allow": True}, "on local clusters only"),
+        ("isolate leader @1s for 1s", {"demo": False, "allow": True}, "needs --isolate-cmd and --heal-cmd;"),
         ("slow leader by 1s @1s", {"demo": False, "allow": True}, "on local clusters only"),
-        ("kill leader @1s for 2s", {"demo": False, "allow": True, "restart": False}, "no --restart-cmd"),
+        ("kill leader @1s for 2s", {"demo": False, "allow": True, "restart": False}, "needs --restart-cmd;"),
         ("kill leader @1s", {"nodes": 1}, "takes the cluster's only node"),
     ],
 )
