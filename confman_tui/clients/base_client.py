@@ -166,7 +166,11 @@ class BaseClient:
         response = await self.invoke(node, request, limit, bulk=bulk)
         if response.outcome.meaning is Meaning.DONE or (missing_ok and response.outcome.meaning is Meaning.MISSING):
             return response
-        raise self._error_from_response(response)
+        raise await self._explained_error(response)
+
+    async def _explained_error(self, response: NodeResponse) -> ClusterError:
+        """Return the error for a failed request. A subclass may ask the node for the cause."""
+        return self._error_from_response(response)
 
     @asynccontextmanager
     async def _stream(

@@ -18,6 +18,7 @@ from confman_tui.clients.errors import (
     GenericRejectionError,
     KeyReadOnlyError,
     NoLeaderError,
+    NotReplicatedError,
     RejectedError,
     StatusFailedError,
     ThrottledError,
@@ -258,6 +259,18 @@ class ClusterClient(BaseClient):
             if kind is PollKind.UNKNOWN_SYSTEM:
                 raise UnknownSystemError(detail) from None
             raise UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind) from None
+
+    async def _explained_error(self, response: NodeResponse) -> ClusterError:
+        """Check the advice for an unavailable node against its status. A Vault server that was never initialized fails
+        each request with "Vault is sealed", and can't be unsealed."""
+        advice_on = self.system.facts.advice_on
+        if response.outcome.meaning is Meaning.NOT_REPLICATED and (advice := advice_on(response.outcome.text)):
+            with suppress(ClusterError):
+                reason = (await self.status(response.node)).detail
+                if advice_on(reason) not in ("", advice):
+                    node = self._short_name(response.node)
+                    return NotReplicatedError(f"{node} is not ready ({reason}); {advice_on(reason)}")
+        return self._error_from_response(response)
 
     async def members(self, node: str) -> MemberList | None:
         """Return the cluster's members according to one node; None if the system does not list them."""

@@ -196,11 +196,15 @@ class MemberChecker:
 
 async def _send_as_client(client: ClusterClient, node: str, check: Sign) -> _CheckResult:
     response = await client.invoke(node, check.request)
+    passed = check.holds(response.status, response.body)
+    advice = advice_on_empty_500(response, client.system)
+    if passed is None:
+        advice = client.system.facts.advice_for(response.outcome)
     return _CheckResult(
-        check.holds(response.status, response.body),
+        passed,
         response.body,
         f"{response.status} {response.outcome.text}".strip(),
-        advice_on_empty_500(response, client.system),
+        advice,
         denied=response.outcome.meaning in UNKNOWN_CLIENT,
     )
 

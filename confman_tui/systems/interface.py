@@ -282,8 +282,11 @@ class Facts:
 
     def explain(self, outcome: ResponseOutcome) -> str:
         """Return the server's reason for a refusal and the advice for it; empty if there is no advice."""
-        advice = self.advice_on(outcome.text) or self.advice.get(outcome.meaning, "")
+        advice = self.advice_for(outcome)
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
+
+    def advice_for(self, outcome: ResponseOutcome) -> str:
+        return self.advice_on(outcome.text) or self.advice.get(outcome.meaning, "")
 
     @property
     def usual_election_s(self) -> float:

@@ -36,6 +36,8 @@ class FakeVault(Trio):
         self.index = 50
         self.may_read_ha_status = True
         self.ha_status_requests = 0
+        self.seal_status = {}
+        """For each server that stays sealed and is no member, the fields of ``sys/seal-status`` that say why."""
         self._sealed = set()
 
     async def __aenter__(self):
@@ -86,8 +88,9 @@ class FakeVault(Trio):
     async def _answer(self, node, method, path, body):
         number = self.urls.index(node.url)
         if path == "/v1/sys/seal-status":
-            return 200, {"version": "2.0.1", "cluster_id": "c1", "sealed": number in self._sealed}, None
-        if number in self._sealed:
+            status = {"version": "2.0.1", "cluster_id": "c1", "sealed": number in self._sealed}
+            return 200, status | self.seal_status.get(number, {}), None
+        if number in self._sealed or number in self.seal_status:
             return 503, {"errors": ["Vault is sealed"]}, None
         if path == "/v1/sys/leader":
             leader = {"is_self": number == self.leader, "leader_address": self._process(self.leader).api_address}
@@ -100,6 +103,7 @@ class FakeVault(Trio):
             servers = [
                 {"address": address, "leader": server == self.leader, "voter": True}
                 for server, address in enumerate(self.raft_addresses)
+                if server not in self.seal_status
             ]
             return 200, {"data": {"config": {"servers": servers}}}, None
         if path.startswith("/v1/sys/internal/ui/mounts/"):

@@ -73,6 +73,10 @@ class VaultCluster:
         return [server.url for server in self.servers]
 
     @property
+    def root_token(self) -> str:
+        return self._http.headers["X-Vault-Token"]
+
+    @property
     def flags(self) -> list[str]:
         return ["--nodes", ",".join(self.urls)]
 

@@ -103,7 +103,8 @@ def test_vault_requests_its_version_once_and_reports_a_seal():
     assert reader.status(200, standby) is None
     assert reader.status(200, b'{"version": "2.0.1"}').version == "2.0.1"
     assert reader.status(200, standby).version == "2.0.1"
-    sealed = reader.status(503, b'{"errors":["Vault is sealed"]}')
+    assert reader.status(503, b'{"errors":["Vault is sealed"]}') is None, "the seal's status must not be the cached one"
+    sealed = reader.status(200, b'{"initialized": true, "sealed": true}')
     assert (sealed.ready, sealed.detail) == (False, "sealed")
 
 

@@ -61,6 +61,28 @@ def test_another_engine_is_refused(vault, tmp_path):
     assert "cubbyhole is not a KV secrets engine" in done.stderr
 
 
+@pytest.mark.parametrize("is_root", [True, False])
+def test_a_missing_mount_is_named_with_the_flag_and_the_mounts_that_exist(vault, tmp_path, is_root):
+    token = vault.root_token if is_root else vault.token
+    flags = ["--system-option", "mount=typo", "--system-option", "version=2", *vault.flags]
+    run = run_hosted(["--headless", *flags], tmp_path, CONFMAN_BENCH_API_KEY=token)
+    assert run.returncode == 2
+    assert "no mount typo/" in run.stderr
+    assert "--system-option mount=PATH (it sees old/, secret/)" in run.stderr
+
+    status = run_hosted(["status", *flags], tmp_path, CONFMAN_BENCH_API_KEY=token)
+    text = " ".join(status.stdout.split())
+    assert text.startswith("degraded (serving not checked): 1 node responding")
+    assert ("Vault has no mount typo/" if is_root else "--system-option mount=typo") in text
+
+
+def test_a_wrong_token_is_blamed_and_not_the_mount(vault, tmp_path):
+    done = run_hosted(["--headless", *vault.flags], tmp_path, CONFMAN_BENCH_API_KEY="not-a-token")
+    assert done.returncode == 3
+    assert "check CONFMAN_BENCH_API_KEY" in done.stderr
+    assert "no mount" not in done.stderr
+
+
 def test_a_mount_that_requires_compare_and_swap_is_refused_with_advice(vault, tmp_path):
     vault.call(vault.leader(), "POST", "secret/config", {"cas_required": True})
     try:

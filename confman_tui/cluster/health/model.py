@@ -230,9 +230,13 @@ class ClusterHealth:
         return (*labels, *filter(None, ("cluster size" if self.size_assumed else "", self.data_not_compared)))
 
     @property
+    def all_checks_refused(self) -> bool:
+        return any(isinstance(finding, AllChecksRefused) for finding in self.findings)
+
+    @property
     def serving_not_checked(self) -> bool:
         """Whether all members refused the read that checks them, or a voter counts as up without that read."""
-        if AllChecksRefused() in self.findings:
+        if self.all_checks_refused:
             return True
         return any(
             member.voter and member.works and (member.evidence.lacks_credentials or member.evidence.reads_elsewhere)

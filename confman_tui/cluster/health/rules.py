@@ -110,7 +110,9 @@ def check_setup(
         yield of_setup.MixedVersions(versions=tuple(versions))
     voters = membership.voter_count
     if (counted := membership.counted) and membership.unidentified_non_voters:
-        yield of_setup.UnidentifiedNonVoters(voters=counted.voters, total=len(membership.members))
+        yield of_setup.UnidentifiedNonVoters(
+            voters=counted.voters, total=len(membership.members), listed=counted.members
+        )
     if shortfall is not None:
         yield shortfall
     elif (membership.reported or counted) and voters % 2 == 0:

@@ -35,7 +35,7 @@ from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachabil
 from confman_tui.cluster.health.log_progress import LeadersLog
 from confman_tui.cluster.health.member_evidence import MemberAssessor
 from confman_tui.cluster.health.member_names import display_names
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Role
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Role, as_sentence
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
@@ -260,7 +260,7 @@ class HealthTracker:
         self, view: ClusterView, members: Sequence[MemberHealth]
     ) -> Iterator[HealthFinding]:
         if view.leader is not None and self._all_checks_inconclusive(view):
-            yield AllChecksRefused()
+            yield AllChecksRefused(system_advice=as_sentence(self._reports[view.ready[0]].check.advice))
         yield from rules.check_leader_identity(view)
         yield from rules.check_alarms(self._alarms, members, self._limits)
         for member in members:

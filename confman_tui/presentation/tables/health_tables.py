@@ -24,6 +24,7 @@ from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import (
     UNKNOWN_TEXT,
     clock_time,
+    counted,
     plural_s,
     precise_milliseconds,
     short_seconds,
@@ -64,6 +65,10 @@ def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
     cause = _degradation_text(health) if with_cause else ""
     if cause:
         state += f" ({cause})"
+
+    if health.all_checks_refused:  # the members may well be up
+        responding = sum(bool(member.evidence.responds) for member in health.members)
+        return f"{state}: {counted(responding, 'node')} responding, {failure_tolerance_text(health)}"
 
     parts = [_voters_up_text(health)]
     undecided = [member for member in health.members if member.voter and member.works is None]

@@ -29,6 +29,8 @@ from confman_tui.plugin import (
 _AUTO = "auto"
 _PATH = re.compile(r"(?a)[\w-][\w.-]*(/[\w-][\w.-]*)*")
 
+_CHOOSE_MOUNT = "name a KV secrets engine with --system-option mount=PATH"
+
 _SILENT_AFTER_S = 6.0
 """A standby reports to the active server at least every 5 s, and stays listed for 15 s after its last report."""
 
@@ -104,6 +106,13 @@ def _contacts(standbys: Sequence[_Standby], servers: Sequence[Mapping[str, Any]]
             yield FollowerContact(url=standby.url)
 
 
+def _why_sealed(seal_status: Mapping[str, Any]) -> str:
+    """Return the state of a server that calls itself sealed, which it also does when unsealing can't help."""
+    if seal_status.get("removed_from_cluster"):
+        return "removed from the cluster"
+    return "not initialized" if seal_status.get("initialized") is False else "sealed"
+
+
 class Vault(Plugin):
     """The plug-in for Vault. Each key is a secret with the one field ``value``."""
 
@@ -117,6 +126,9 @@ class Vault(Plugin):
         "check-and-set parameter required": "the mount has cas_required, which rules out plain writes: name another "
         "KV mount with --system-option mount=PATH",
         "sealed": "unseal it with `vault operator unseal`",
+        "not initialized": "join it with `vault operator raft join`, or, if there is no cluster yet, run "
+        "`vault operator init` on one server",
+        "removed from the cluster": "leave it out of --nodes, or delete its Raft data and join it again",
     }
 
     def __init__(self) -> None:
@@ -131,13 +143,21 @@ class Vault(Plugin):
             raise PluginError("mount must be the path of a KV secrets engine, such as secret or team/kv")
         if self._version not in (_AUTO, "1", "2"):
             raise PluginError("version must be 1, 2 or auto")
+        if self._version == _AUTO:  # the mount was not found
+            no_mount = f"Vault has no mount {self._mount}/: {_CHOOSE_MOUNT}"
+            self.advice = {**self.advice, "no handler for route": no_mount}
 
     def headers(self, secret: str) -> Mapping[str, str]:
         return {"X-Vault-Token": secret}
 
     def setup(self, writing: bool) -> Steps[Mapping[str, str]]:
-        """Detect the mount's KV version, and refuse other engines, in which a write could mean anything."""
+        """Detect the mount's KV version, and refuse other engines, in which a write could mean anything. A cluster
+        can be monitored without the mount."""
         response = yield Request("GET", f"/v1/sys/internal/ui/mounts/{self._mount}", headers=self._in_namespace)
+        if self.outcome(response) is Outcome.MISSING:
+            if writing:
+                raise PluginError((yield from self._missing_mount_text()))
+            return {"version": _AUTO}
         found = response.json()["data"]
         if found["type"] not in ("kv", "generic") or found["path"] != f"{self._mount}/":
             raise PluginError(f"{self._mount} is not a KV secrets engine: name one with --system-option mount=PATH")
@@ -146,10 +166,17 @@ class Vault(Plugin):
             raise PluginError(f"{self._mount} is KV version {version}, not {self._version}")
         return {"version": version}
 
+    def _missing_mount_text(self) -> Steps[str]:
+        response = yield Request("GET", "/v1/sys/internal/ui/mounts", headers=self._in_namespace)
+        mounts = response.json().get("data", {}).get("secret", {})
+        visible = ", ".join(sorted(path for path, mount in mounts.items() if mount["type"] == "kv")) or "none"
+        return f"Vault has no mount {self._mount}/ that this token can see: {_CHOOSE_MOUNT} (it sees {visible})"
+
     def status(self) -> Steps[NodeStatus]:
         response = yield Request("GET", "/v1/sys/leader")
         if response.status == 503 and "Vault is sealed" in response.text:
-            return NodeStatus(not_ready="sealed")
+            seal = (yield Request("GET", "/v1/sys/seal-status")).json()
+            return NodeStatus(not_ready=_why_sealed(seal))
         node = response.json()
         if not node["ha_enabled"]:
             raise PluginError("high availability is off; only Vault with Raft storage is supported")
@@ -223,6 +250,9 @@ class Vault(Plugin):
     def outcome(self, response: Response) -> Outcome:
         if response.status == 400 and b"check-and-set parameter did not match" in response.body:
             return Outcome.CONFLICT
+        if response.status == 403 and b"preflight capability check" in response.body:
+            # The token is valid, and the mount is missing or hidden from it. Even a root token gets this response.
+            return Outcome.MISSING
         if response.status == 404 and b"no handler for route" in response.body:
             # Once the mount was found, this comes from a server that is stepping down and has unloaded its mounts.
             return Outcome.REJECTED if self._version == _AUTO else Outcome.UNAVAILABLE

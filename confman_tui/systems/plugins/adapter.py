@@ -115,7 +115,8 @@ class PluginSystem:
         self._account = Account("", "")
         credentials = "CONFMAN_BENCH_API_KEY" if not guard.supports("login") else "--user and CONFMAN_BENCH_PASSWORD"
         advice = f"check {credentials}, and the permissions for keys that begin with bench-"
-        advice += "".join(f", {key}={value}" for key, value in plugin.options.items() if value)
+        if options := [f"{key}={value}" for key, value in plugin.options.items() if value]:
+            advice += f" (with --system-option {', '.join(options)})"
         self.facts = Facts(
             name=name,
             title=line(plugin.name or type(plugin).__name__, 30),
@@ -304,7 +305,7 @@ class _PluginStatusReader:
             self._cache[self.status_request[1:3]] = response
         try:
             self._set_next_request(self._steps.send(response))
-            while (cached := self._cache.get(self.status_request[1:3])) is not None:
+            while self._may_cache_response and (cached := self._cache.get(self.status_request[1:3])) is not None:
                 self._set_next_request(self._steps.send(cached))
         except StopIteration as end:
             status: Status = end.value

@@ -35,9 +35,21 @@ class UnidentifiedNonVoters(SetupWarning, frozen=True, kw_only=True):
     kind: Problem = Problem.NON_VOTERS
     voters: int
     total: int
+    listed: int | None = None
+    """How many members the cluster lists; None in older runs."""
+
+    @property
+    def has_non_members(self) -> bool:
+        return self.listed is not None and self.listed < self.total
 
     def sentence(self, words: Phrasing) -> str:
-        return f"only {self.voters} of {self.total} nodes vote, and the list does not say which"
+        why = f"the member list has only {self.listed}" if self.has_non_members else "the list does not say which"
+        return f"only {self.voters} of {self.total} nodes vote, and {why}"
+
+    def own_advice(self) -> str:
+        if self.has_non_members:
+            return "Join the other nodes to the cluster, or leave them out of --nodes."
+        return self.usual_advice
 
 
 class EvenVoters(SetupWarning, frozen=True, kw_only=True):
