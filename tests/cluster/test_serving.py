@@ -42,7 +42,7 @@ class Cluster:
         (({}, {}, FAILS), "degraded: 2 of 3"),
         ((FAILS,) * 3, "unavailable: reads fail"),
         (({"answers": None, "lacks_credentials": True},) * 3, "healthy (serving not checked): 3 of 3"),
-        (({"answers": None},) * 3, "degraded (serving not checked): 0 of 3"),
+        (({"answers": None},) * 3, "degraded (serving not checked): 3 nodes responding"),
         (({}, DOWN, DOWN), "unavailable: no quorum"),
     ],
 )
