@@ -103,8 +103,7 @@ class DrillHost(Protocol):
 
 async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillResult:
     """Run the rounds and the checks. Every fault is undone, whatever happens. Raises ClusterError without a leader."""
-    view = host.tracker.log.view
-    if view.leader is None:
+    if host.tracker.log.view.leader is None and not host.stopping:
         why = why_not_steady(host.tracker.log, host.tracker.writes, plan, host.now())
         raise ClusterError(f"no node leads, so there is no leader to {plan.kind}: {why}")
     drill = _RoundRunner(host, plan)

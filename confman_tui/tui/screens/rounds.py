@@ -68,7 +68,8 @@ class RoundsDialog(ResultWithElections):
             load = state.drill_ended.load
             named_load = load and replace(load, node_names=load.node_names or state.known_names.by_url)
             page = self.as_shown(drill_page(replace(state.drill_ended, load=named_load)))
-            rounds, *tables = sections_in(page, "wide")
-            self.write("verdict", head_block(page, rounds))
+            wide = sections_in(page, "wide")
+            tables = [section for section in wide if section.round_bars is None]
+            self.write("verdict", head_block(page, *(section for section in wide if section not in tables)))
             self.write("rest", *tables, *sections_in(page, "column"), *closing_blocks(page))
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))
