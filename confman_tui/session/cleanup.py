@@ -9,6 +9,7 @@ from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding
 from confman_tui.results.reasons.statements import KeysLeftBehind
 from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.election_wait import ElectionWait
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
@@ -42,8 +43,20 @@ async def clean_up(
     emit(PhaseChanged(Phase.CLEANING, clock(), f"tier {dataset.tier.name}"))
     if cluster.client.key_by_key:
         within_s = CLEAN_KEY_BY_KEY_WITHIN_S
+    limit_s = max(cluster.monitor.facts.usual_election_s, dataset.settings.election_wait_s)
+    election = ElectionWait(cluster.monitor, limit_s, emit, clock)
+
+    async def clean() -> None:
+        while dataset.dirty:
+            try:
+                await dataset.clean()
+            except ClusterError:
+                # the requests have a time limit of their own, which a long election outlasts
+                if cluster.monitor.write_endpoint() is not None or not deadline.is_awaiting_election:
+                    raise
+
     try:
-        why = await deadline.run_until_stalled(dataset.clean(), within_s, interrupted=interrupted)
+        why = await deadline.run_until_stalled(clean(), within_s, interrupted=interrupted, election=election)
     except ClusterError as error:
         why = str(error)
     if not why:

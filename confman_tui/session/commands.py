@@ -107,6 +107,9 @@ class SessionCommands(Protocol):
     def is_finishing_checks(self) -> bool:
         """Return whether the session, after `quit`, is still completing a check."""
 
+    def is_awaiting_election(self) -> bool:
+        """Return whether the cleanup waits for an election, which has its own time limit."""
+
     def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
 
@@ -145,6 +148,9 @@ class RefusingSession:
         """Do nothing: the app ends what it shows."""
 
     def is_finishing_checks(self) -> bool:
+        return False
+
+    def is_awaiting_election(self) -> bool:
         return False
 
     def leftover_data_text(self) -> str:

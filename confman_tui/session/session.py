@@ -134,8 +134,9 @@ class Session:
             self.node_names |= names_in(event.health)
         event = self._with_node_names(event)
         if isinstance(event, ProgressMade | PhaseChanged):
-            self._shutdown_deadline.note_progress()
             self.final_checks.note_progress()
+        if isinstance(event, ProgressMade) and event.activity is not Phase.WAITING:
+            self._shutdown_deadline.note_progress()
         if isinstance(event, ClusterRestarted) and event.restart.settled_at is not None:
             self.restart_settled.set()
         self._record_for_result(event)
@@ -319,6 +320,11 @@ class Session:
         checks = (self.late_check, self.restart_check)
         is_checking = self.run is not None or any(check is not None and check.is_running for check in checks)
         return is_checking and self.final_checks.are_advancing
+
+    @property
+    def is_awaiting_election(self) -> bool:
+        """Whether the cleanup waits for an election, which has its own time limit. Thread-safe."""
+        return self._shutdown_deadline.is_awaiting_election
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         """Remove the data (reporting any left after ``within_s``); close the demo cluster, engine and connections."""

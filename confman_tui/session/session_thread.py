@@ -60,7 +60,8 @@ from confman_tui.settings.volume import SeedVolume
 from confman_tui.storage.runs.command_findings import save_command_findings
 
 CLOSE_WITHIN_S = 4.5
-"""Time limit of the cleanup after the user quits the TUI. Keys left on the cluster are reported at the next start."""
+"""Time limit of the cleanup after the user quits the TUI, or after an election. Keys left on the cluster are reported
+at the next start."""
 JOIN_TIMEOUT_S = 8.0
 """Longest wait for the thread after `quit`; more than the session's own shutdown timeouts."""
 
@@ -411,6 +412,9 @@ class SessionThread:
 
     def is_finishing_checks(self) -> bool:
         return self._session is not None and self._session.is_finishing_checks
+
+    def is_awaiting_election(self) -> bool:
+        return self._session is not None and self._session.is_awaiting_election
 
     def abandon(self, within_s: float) -> None:
         """Resume paused nodes and end the demo cluster, waiting at most ``within_s``. If that is too short, a helper

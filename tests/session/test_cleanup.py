@@ -22,6 +22,7 @@ from tests.support.recording_nodes import NODES, A, view_of
 class RecordingDataset:
     tier = TIERS["small"]
     namespaces = ("bench-small-000",)
+    settings = SimpleNamespace(election_wait_s=0.0)
 
     def __init__(self, *, dirty=True, refuses=False):
         self.dirty = dirty
@@ -36,11 +37,13 @@ class RecordingDataset:
         if self._refuses:
             raise ClusterError("permission denied")
         self.did.append("clean")
+        self.dirty = False
 
 
 def connection_to(dataset, *, is_temporary=False):
     client = SimpleNamespace(key_by_key=False)
-    return SimpleNamespace(dataset=dataset, data_is_temporary=is_temporary, client=client, system=ETCD)
+    monitor = SimpleNamespace(facts=ETCD.facts, write_endpoint=lambda: A)
+    return SimpleNamespace(dataset=dataset, data_is_temporary=is_temporary, client=client, system=ETCD, monitor=monitor)
 
 
 async def finding_of_cleanup(connection, *, keep=False):

@@ -116,6 +116,9 @@ class FakeSession:
     def is_finishing_checks(self) -> bool:
         return self.has_open_checks and self.finishes_checks
 
+    def is_awaiting_election(self) -> bool:
+        return False
+
     def quit(self, *, finish_checks: bool = False) -> None:
         self.finishes_checks = finish_checks
         self.calls.append(("quit",))

@@ -159,11 +159,11 @@ class QuitActions(BaseApp):
 
     def enforce_quit_timeout(self) -> None:
         """Quit now if shutdown has timed out. Progress of the checks or the cleanup restarts the timeout, except
-        after a signal."""
+        after a signal. The cleanup's wait for an election always does."""
         if self.quit_started_at is None:
             return
         now = self.options.clock()
-        if self.session.is_finishing_checks():
+        if self.session.is_finishing_checks() or self.session.is_awaiting_election():
             self._last_progress_at = now
         if self.state.progress is not self._last_progress_event:
             self._last_progress_event = self.state.progress

@@ -286,7 +286,7 @@ def _quitting_parts(frame: Frame, elapsed_s: float, theme: ThemeStyles, width: i
     word = {Phase.IDLE: "stopping", Phase.VERIFYING: "checking"}.get(state.phase, _PHASE_LABELS[state.phase])
     doing = "ending the session" if state.ends_only_session else "quitting"
     parts = [Part(f"{doing}: {word}", f"bold {theme.warn}", rank=PartRank.PRIMARY, short=doing)]
-    if state.phase in (Phase.VERIFYING, Phase.CLEANING):
+    if state.phase in (Phase.VERIFYING, Phase.WAITING, Phase.CLEANING):
         parts += _phase_progress_parts(frame, theme, width, bar_rank=PartRank.SECONDARY)
     else:
         parts.append(Part(numbers.short_seconds(elapsed_s), theme.text, rank=PartRank.SUPPORTING))

@@ -129,6 +129,7 @@ _QUIET = {
     "quit",
     "leftover_data_text",
     "is_finishing_checks",
+    "is_awaiting_election",
     "join",
 }
 _ARGUMENTS: dict[str, tuple[Any, ...]] = {
