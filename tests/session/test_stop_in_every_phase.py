@@ -253,8 +253,9 @@ def test_s_and_q_leave_a_clean_cluster_and_a_result_that_opens(tmp_path, activit
     stop_in_every_phase(tmp_path, activity, [Stop("s"), Stop("q")])
 
 
-def test_a_drill_that_is_stopped_without_a_leader_before_its_first_round_is_inconclusive(tmp_path):
-    case = Case("drill", tmp_path / "results", Stop("s", 0.9, election_s=3.0), "first drilling")
+@pytest.mark.parametrize("key", COMMAND_BY_KEY)
+def test_a_drill_that_is_stopped_without_a_leader_before_its_first_round_is_inconclusive(tmp_path, key):
+    case = Case("two rounds", tmp_path / "results", Stop(key, 0.9, election_s=8.0), "first drilling")
     run_simulated(tmp_path, case.run())
     check_verdicts(case)
     assert case.result.verdict.exit_code == EXIT_INCONCLUSIVE

@@ -90,12 +90,10 @@ class TierClaim:
             self._lease.removals.remove(removal)
             self._notice(f"our claim on tier {self._tier} is there: the read that missed it was stale")
 
-    async def removals_since(self, since: float, *, look_now: bool) -> list[ClaimRemoval]:
+    async def removals_since(self, since: float) -> list[ClaimRemoval]:
         """Return the removals of the tier's claim that were noticed since then; renewals notice them within seconds."""
         if self._lease is None:
             return []
-        if look_now:
-            await self._lease.check()
         return await self._lease.removals_since(since)
 
     async def require_not_taken(self) -> None:

@@ -41,7 +41,7 @@ async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHis
     limit = min(verify.sample, MAX_KEYS) if verify.mode == "sample" else MAX_KEYS
     seeds: list[Operation] = []
     # A claim that vanished during the run marks the tier as unseeded. The claim check decides whose fault that is.
-    was_seeded = dataset.seeded or await dataset.claim.removals_since(history.started, look_now=False)
+    was_seeded = dataset.seeded or await dataset.claim.removals_since(history.started)
     if was_seeded and not dataset.maybe_overwritten:
         seeds += tier_seeds(run.plan.keys, run.plan.seeded_bytes, limit, dataset.seeded_at)
     # the overwrites and deletes that a lost worker never reported would look like losses

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 
 from confman_tui.checks.claim import (
     CHECK,
@@ -13,6 +14,7 @@ from confman_tui.checks.claim import (
     read_claim_back,
     were_keys_removed,
 )
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.finding import Finding, worst_of_each
 from confman_tui.history.statement import Statement
@@ -25,6 +27,7 @@ from confman_tui.workloads.data.lease import MAX_CLAIM_BYTES, ClaimRemoval
 class ClaimCheck:
     def __init__(self, session: Session, run: ScenarioRun, started: float, read_back: RunReadBack) -> None:
         self._dataset = session.cluster.dataset
+        self._checks_stopped = session.final_checks.stopped
         self._run = run
         self._started = started
         self._read_back = read_back
@@ -37,8 +40,11 @@ class ClaimCheck:
         is_loss_reported = any(
             finding.exit_code == EXIT_DATA_LOSS and finding.check != CHECK for finding in (*run.findings, *findings)
         )
-        look_now = any(finding.exit_code == EXIT_DATA_LOSS or is_accusation(finding) for finding in findings)
-        removals = await self._dataset.claim.removals_since(self._started, look_now=look_now)
+        claim = self._dataset.claim
+        if claim.is_held and any(finding.exit_code == EXIT_DATA_LOSS or is_accusation(finding) for finding in findings):
+            with suppress(StoppedError):  # at the program's end, a wait for a leader would cost the run its result
+                await unless_stopped(claim.lease.check(), self._checks_stopped)
+        removals = await claim.removals_since(self._started)
         found = [
             claim_finding(str(removal.taken_by or ""), is_marked=removal.is_marked, has_expired=removal.has_expired)
             for removal in removals
