@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from confman_tui.commands.compare import compare_all, sides_of
-from confman_tui.load.run import LAST_SENDS_S
 from confman_tui.results.statistics.curve import knee_of
 from confman_tui.results.tree import runs_in
 from confman_tui.session.events import ScenarioEnded, SeriesEnded
@@ -162,7 +161,7 @@ def assert_is_what_server_can_deliver(case, outcome, users, rate, length_s):
     elif case.server == "constant" and demand < users / USUAL_S[case.users]:
         assert outcome.rps == pytest.approx(rate, abs=1 / length_s if outcome.stopped_early else 1e-3)
     elif case.server == "constant":
-        late_rounds = LAST_SENDS_S / USUAL_S[case.users] if rate else 0
+        late_rounds = engine.TICK_S / USUAL_S[case.users] if rate else 0  # an open loop may send a tick late
         assert outcome.rps == pytest.approx(users / USUAL_S[case.users], abs=users * (1 + late_rounds) / length_s)
 
 
