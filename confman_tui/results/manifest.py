@@ -19,6 +19,7 @@ SCHEMA_VERSION = 10
 """Version of ``run.json``, to be raised by one with every addition."""
 _FIRST_VERSION_WITH_WINDOW = 8
 _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE = 9
+_FIRST_VERSION_WITH_ADJUSTED_WINDOW = 10
 
 
 class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -266,6 +267,11 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     def may_count_queue_and_probe(self) -> bool:
         """Whether a queue at the run's end, and after an election the probe's writes, may count as throughput."""
         return self.schema_version < _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE
+
+    @property
+    def has_adjusted_window(self) -> bool:
+        """Whether throughput allows for the edges of a count, and for a locustfile's requests that were cut off."""
+        return self.schema_version >= _FIRST_VERSION_WITH_ADJUSTED_WINDOW
 
     @property
     def has_newer_schema(self) -> bool:

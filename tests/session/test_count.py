@@ -1,12 +1,15 @@
 """Runs with ``--count``, from the settings to the verdict. The oracle is the server's log."""
 
+import json
 from pathlib import Path
 
 import pytest
 
 from confman_tui.commands.compare import compare_all, sides_of
+from confman_tui.load.metrics import totals
 from confman_tui.presentation.building.count_time import time_tile
 from confman_tui.presentation.building.run_pages import series_page
+from confman_tui.results.comparison.earlier_rule import NOTE_ON_WINDOWS
 from confman_tui.results.comparison.model import ComparisonVerdict, SidesFlaw
 from confman_tui.results.series_text import series_headline_texts
 from confman_tui.session.events import SeriesEnded
@@ -190,3 +193,23 @@ async def test_a_hiccup_in_a_short_run_is_no_verdict(load, old, new, verdict):
     rows = [row for row in comparison.metrics if row.metric.name in ("rps", "p50_us")]
     assert verdict in {row.left_out or row.verdict for row in rows}
     assert any(row.better_side for row in rows) == (verdict is not SidesFlaw.TOO_SHORT)
+
+
+def mark_as_of_0_11(manifest):
+    manifest.write_text(json.dumps(json.loads(manifest.read_text()) | {"schema_version": 9}))
+
+
+async def test_a_run_of_0_11_is_not_slower_for_its_longer_window(monkeypatch):
+    line = "--scenario read-10u --users 50 --warmup 1 --count 100"
+    async with TimedCluster(queue(100)) as cluster:
+        with monkeypatch.context() as patch:
+            patch.setattr(totals, "counted_window", lambda recorded, *_: recorded)
+            old = await run_command(f"{line} --label old", cluster)
+        mark_as_of_0_11(Path("results/runs", old.result.run_id, "run.json"))
+        cluster.begin_anew(queue(100))
+        new = await run_command(f"{line} --label new", cluster)
+    assert new.result.outcome.rps > 1.4 * old.result.outcome.rps
+    (comparison,), _ = compare_all(*sides_of(RunStore(Path("results")), ["old..new"]))
+    (row,) = [row for row in comparison.metrics if row.metric.name == "rps"]
+    assert row.new == pytest.approx(row.old, rel=0.01)
+    assert NOTE_ON_WINDOWS in comparison.notes

@@ -9,10 +9,12 @@ end. The *probe* is the monitoring's own small writes, which are not part of the
   ended in it. Their latencies include the warm-up's last requests and, in an open loop, the start of the users, which
   can't be taken out.
 - 0.10.0 counted a queue at the end as throughput, unless it was an open loop's and still growing.
-- All of these counted the probe's writes in the time until throughput was back, which can't be taken out either.
+- Both counted the probe's writes in the time until throughput was back, which can't be taken out either.
+- 0.11.0 and earlier did not adjust the window (`confman_tui.load.metrics.adjusted_window`): it kept the time of the
+  warm-up's last requests, and with a count it always lasted until the last response.
 
 In names, the *earlier rule* is always that of 0.9.0. The *oldest rule* is that of the oldest release among the compared
-runs, which may be 0.9.0's, 0.10.0's or today's.
+runs, which may be 0.9.0's, 0.10.0's, 0.11.0's or today's.
 """
 
 from __future__ import annotations
@@ -29,6 +31,8 @@ from confman_tui.results.manifest import Manifest
 
 NOTE = "some runs are of 0.9.0 or earlier, so throughput is compared as there: with the wait for the last responses"
 NOTE_ON_QUEUES = "some runs are of 0.10.0, so throughput is compared as there, where a queue at the end could count"
+NOTE_ON_WINDOWS = "some runs are of 0.11.0, so throughput is compared as there, over a longer time"
+_MIN_ADJUSTED_SHARE = 0.01
 _MAX_WAIT_WITHOUT_QUEUE = 0.03
 """An open loop that waited for its last responses for less than this share of its window had no queue that matters."""
 
@@ -44,6 +48,8 @@ def by_oldest_rule(samples: Sequence[Sample], all_samples: Sequence[Sample], run
     """Return one side's samples, with the throughput by the rule of the oldest release on either side."""
     if rules_differ(all_samples):
         return [by_earlier_rule(sample, run) for sample in samples]
+    if not all(sample.has_adjusted_window for sample in all_samples):
+        samples = [_by_rule_of_0_11(sample, run) for sample in samples]
     # `may_count_queue` means "saved by 0.10.0 or earlier", and only samples of 0.10.0 or later have an outcome.
     runs_of_0_10 = [sample.outcome for sample in all_samples if sample.outcome and sample.may_count_queue]
     if runs_of_0_10:
@@ -56,6 +62,24 @@ def by_earlier_rule(sample: Sample, run: Manifest) -> Sample:
     rate, since anything above that was left over from the warm-up."""
     rps = sample.rps_by_earlier_rule or sample.values.get(THROUGHPUT.name) or 0.0
     return _with_throughput(sample, min(rps, run.rate or inf))
+
+
+def _by_rule_of_0_11(sample: Sample, run: Manifest) -> Sample:
+    """Return the sample with its successes over the window as it was before any adjustment.
+
+    Example: 100 counted requests wait 0.5 s for the warm-up's, and are then served in 1 s. That was 67 a second."""
+    outcome = sample.outcome
+    if outcome is None or not sample.has_adjusted_window:
+        return sample
+    if outcome.requests == run.count:
+        whole_s = outcome.ended - outcome.started if run.rate else outcome.stopped_at - outcome.started
+    elif outcome.ok_from_warmup:
+        whole_s = outcome.stopped_at - outcome.started
+    else:
+        return sample
+    if whole_s - outcome.measured_s <= _MIN_ADJUSTED_SHARE * whole_s:
+        return sample
+    return _with_throughput(sample, (outcome.reads_ok + outcome.writes_ok) / whole_s)
 
 
 def _by_rule_of_0_10(sample: Sample, runs_of_0_10: Sequence[RunOutcome]) -> Sample:
@@ -95,7 +119,7 @@ def note_on_rule(saved: Sequence[Sample], compared: Sequence[Sample]) -> str:
     if rules_differ(saved):
         return NOTE
     if list(saved) != list(compared):
-        return NOTE_ON_QUEUES
+        return NOTE_ON_QUEUES if any(sample.may_count_queue for sample in saved) else NOTE_ON_WINDOWS
     return ""
 
 

@@ -89,6 +89,8 @@ class Sample:
     """Set for runs of 0.10.0 or later, from which `earlier_rule` can recompute the throughput."""
     may_count_queue: bool = False
     """Whether the run is of 0.10.0 or earlier, which could count the requests still queued at its end as throughput."""
+    has_adjusted_window: bool = True
+    """False for a run of 0.11.0 or earlier."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:

@@ -93,13 +93,13 @@ class PooledSamples(msgspec.Struct):
 
     def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
         """Add a saved run's samples, each with what only the manifest knows: when the run started, which repeats
-        belong together, and whether its release may have counted a queue at the run's end as throughput."""
+        belong together, and by which rules its release has computed the throughput."""
         self.manifests.append(manifest)
         invocation = manifest.group or manifest.id
         may_count_queue = manifest.may_count_queue_and_probe
         for sample in samples:
             sample = replace(sample, started=manifest.started, invocation=invocation, may_count_queue=may_count_queue)
-            self.samples.append(sample)
+            self.samples.append(replace(sample, has_adjusted_window=manifest.has_adjusted_window))
 
 
 def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:
