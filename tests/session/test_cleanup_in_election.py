@@ -18,6 +18,7 @@ from confman_tui.systems import CONFMAN
 from confman_tui.systems.members import MemberCount, MemberList
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.start_options import UiOptions
+from confman_tui.workloads.data.lease import TierLease
 from tests.support.screen import NoLag, ScreenUnderTest, draw_in_process
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
@@ -124,3 +125,18 @@ async def test_members_without_an_endpoint_may_be_electing_while_the_only_endpoi
     members = Membership.assumed(NODES[:1]).updated(MemberList((), count=MemberCount(members=3, voters=3)), {})
     view = ClusterView(0.0, (NodeView(NODES[0], state),), leader="member-2", known_membership=members)
     assert may_be_electing(view) is may_elect
+
+
+@pytest.mark.parametrize(("election_s", "claim_stays"), [(USUAL_ELECTION_S - 1, False), (HOUR_S, True)])
+async def test_the_claim_outlasts_no_election_unmentioned(monkeypatch, election_s, claim_stays):
+    release = TierLease.release
+
+    async def release_without_leader(lease, **limits):
+        cluster.apply(FaultKind.KILL, cluster.leader)
+        return await release(lease, **limits)
+
+    monkeypatch.setattr(TierLease, "release", release_without_leader)
+    async with SimulatedCluster(outage_s=election_s) as cluster, open_session(OWN_DATA, cluster) as (session, recorded):
+        await seed_if_needed(session)
+    assert has_keys(cluster) == claim_stays
+    assert ("our claim stays on the cluster" in recorded.texts()) == claim_stays

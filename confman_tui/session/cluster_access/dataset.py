@@ -349,7 +349,7 @@ class Dataset:
             await self.claim.release()
             self.dirty = False
             return
-        await self.claim.release()
+        await self.claim.release_in_cleanup()
         self.dirty = False
         if note := self._client.system.facts.after_cleaning:
             removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))

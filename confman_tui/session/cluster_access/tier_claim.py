@@ -106,6 +106,14 @@ class TierClaim:
         if lease is not None:
             await lease.release()
 
+    async def release_in_cleanup(self) -> None:
+        """Release the tier within the cleanup's own time limits, and say so if the claim stays."""
+        lease = self._lease
+        self._lease = None
+        if lease is not None and not await lease.release(timeout_s=None):
+            text = f"our claim stays on the cluster, under {lease.namespace}; `confman-tui clean` removes it"
+            self._notice(text, Level.WARNING)
+
     def close(self) -> None:
         """Release the local lock that reserves the tier on this machine; the reservation on the cluster stays."""
         lease = self._lease

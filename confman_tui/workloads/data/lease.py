@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Final
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
+from confman_tui.clients.leader_requests import STALL_TIMEOUT_S, LeaderGetter, LeaderRequests
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.core.event_loop import start_task
@@ -348,11 +348,13 @@ class TierLease:
         if not await requests.run_on_leader(self._client.list_entries, self.namespace):
             await requests.run_on_leader(self._client.delete_namespace, self.namespace)
 
-    async def release(self, *, timeout_s: float = _RELEASE_TIMEOUT_S) -> bool:
-        """Release the tier; return False if the claim stays on the cluster, where it will expire."""
+    async def release(self, *, timeout_s: float | None = _RELEASE_TIMEOUT_S) -> bool:
+        """Release the tier; return False if the claim stays on the cluster, where it will expire. Without a timeout,
+        this outlasts a rate limit or an election, as the removal of the data does."""
+        retry_for_s = STALL_TIMEOUT_S if timeout_s is None else _RELEASE_RETRY_FOR_S
         try:
             async with asyncio.timeout(timeout_s), self._busy:  # a renewal in flight must not outlast the deletion
-                requests = LeaderRequests(self._leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S)
+                requests = LeaderRequests(self._leader_of, stall_timeout_s=retry_for_s)
                 await self._delete_own_claim(requests)
                 await remove_marks(self._client, requests, self._tier, self._owner)
         except (ClusterError, TimeoutError):
