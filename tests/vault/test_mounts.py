@@ -76,6 +76,16 @@ def test_a_missing_mount_is_named_with_the_flag_and_the_mounts_that_exist(vault,
     assert ("Vault has no mount typo/" if is_root else "--system-option mount=typo") in text
 
 
+@pytest.mark.parametrize(("policy", "exit_code"), [('path "new/*" { capabilities = ["read"] }', 2), ("# nothing", 3)])
+def test_a_token_that_sees_no_mount_is_blamed_only_if_it_is_denied(vault, tmp_path, policy, exit_code):
+    vault.call(vault.leader(), "PUT", "sys/policies/acl/other", {"policy": policy})
+    token = vault.call(vault.leader(), "POST", "auth/token/create", {"policies": ["other"]})["auth"]["client_token"]
+    flags = ["--headless", "--system-option", "mount=new", *vault.flags]
+    done = run_hosted(flags, tmp_path, CONFMAN_BENCH_API_KEY=token)
+    assert (done.returncode, "no mount new/" in done.stderr) == (exit_code, exit_code == 2), done.stderr
+    assert "--system-option mount=" in done.stderr
+
+
 def test_a_wrong_token_is_blamed_and_not_the_mount(vault, tmp_path):
     done = run_hosted(["--headless", *vault.flags], tmp_path, CONFMAN_BENCH_API_KEY="not-a-token")
     assert done.returncode == 3

@@ -155,8 +155,8 @@ class Vault(Plugin):
         can be monitored without the mount."""
         response = yield Request("GET", f"/v1/sys/internal/ui/mounts/{self._mount}", headers=self._in_namespace)
         if self.outcome(response) is Outcome.MISSING:
-            if writing:
-                raise PluginError((yield from self._missing_mount_text()))
+            if writing and (text := (yield from self._missing_mount_text())):
+                raise PluginError(text)
             return {"version": _AUTO}
         found = response.json()["data"]
         if found["type"] not in ("kv", "generic") or found["path"] != f"{self._mount}/":
@@ -167,10 +167,17 @@ class Vault(Plugin):
         return {"version": version}
 
     def _missing_mount_text(self) -> Steps[str]:
+        """Return nothing for a token that lacks our policy. It sees no mount anyway, and is denied later."""
         response = yield Request("GET", "/v1/sys/internal/ui/mounts", headers=self._in_namespace)
         mounts = response.json().get("data", {}).get("secret", {})
-        visible = ", ".join(sorted(path for path, mount in mounts.items() if mount["type"] == "kv")) or "none"
-        return f"Vault has no mount {self._mount}/ that this token can see: {_CHOOSE_MOUNT} (it sees {visible})"
+        visible = ", ".join(sorted(path for path, mount in mounts.items() if mount["type"] == "kv"))
+        if visible:
+            return f"Vault has no mount {self._mount}/ that this token can see: {_CHOOSE_MOUNT} (it sees {visible})"
+        paths = {"paths": [f"{self._mount}/data/bench-any"]}
+        response = yield Request("POST", "/v1/sys/capabilities-self", json=paths, headers=self._in_namespace)
+        if "deny" in response.json()["data"]["capabilities"]:
+            return ""
+        return f"Vault has no mount {self._mount}/: enable a KV secrets engine there, or {_CHOOSE_MOUNT}"
 
     def status(self) -> Steps[NodeStatus]:
         response = yield Request("GET", "/v1/sys/leader")
