@@ -138,6 +138,14 @@ async def test_the_throughput_is_what_the_server_can_deliver(server, load, true_
     assert shown.value / (1000 if shown.unit == "ms" else 1) == pytest.approx(time_s, rel=0.03)
 
 
+async def test_the_warm_ups_responses_make_no_server_faster_than_it_was():
+    def takes(at_s, number):  # 600 a second in rounds of 300, of which one ends just after the warm-up
+        return 0.505 if at_s < 1 else 0.167
+
+    ended, _ = await run_on(takes, "--scenario read-10u --users 300 --count 100 --warmup 1")
+    assert ended.result.outcome.rps == pytest.approx(600, rel=0.2)
+
+
 async def test_a_count_that_its_duration_cuts_short_leaves_out_the_backlog():
     ended, _ = await run_on(queue(50), "--scenario read-10u --users 40 --count 110 --duration 1.5")
     assert ended.result.outcome.requests == 110

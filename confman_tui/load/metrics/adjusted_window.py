@@ -29,13 +29,13 @@ _SAME_MOMENT_S = 1e-5
 def counted_window(
     recorded: WindowTimes, end: LoadEnd, busy_s: float, sums: RequestSums, of_members: RequestSums
 ) -> WindowTimes:
-    """Return the window, given the one that was ``recorded``. ``busy_s`` is a user's mean time in requests and think
-    time. A window that lasts until the last response is reopened in both sums, since it leaves no backlog.
+    """Return the window, given the one that was ``recorded``. ``busy_s`` is what the users need for the requests and
+    their think time. A window that lasts until the last response is reopened in both sums, since it has no backlog.
 
     - A duration or a stop came before the last response: the window stays, as without a count.
     - An open loop sent its requests on time: the window is the time in which they were due, as with a duration.
     - Otherwise it lasts until the last response, less the share of the warm-up's requests among the responses. Those
-      may have been nearly done when it began, so it stays at least as long as the users were busy.
+      may have been nearly done when it began, so it is no shorter than ``busy_s``.
     """
     assert end.last_response_s is not None
     until_last_s = end.last_response_s - recorded.start_s

@@ -101,6 +101,10 @@ class RequestSums:
     def latencies_of(self, kinds: Collection[OperationKind] = _ALL_KINDS, node: str | None = None) -> LatencyCounts:
         return LatencyCounts.merged(*(self.latencies[key] for key in self._keys_of(kinds, node)))
 
+    def latencies_with_warmup(self) -> LatencyCounts:
+        """Return the latencies of all successes, and of those that `ok_from_warmup` counts."""
+        return LatencyCounts.merged(self.latencies_of(), Arrivals.merged(self._arrivals.values()).latencies_from_warmup)
+
     def _backlog_of(self, kinds: Collection[OperationKind], node: str | None) -> int:
         backlog = self._backlog if node is None else self._backlog_of_nodes
         return sum(backlog[key] for key in self._keys_of(kinds, node))

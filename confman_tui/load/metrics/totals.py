@@ -215,9 +215,10 @@ class RunTotals:
         return replace(outcome, opening=self._opening_metrics(outcome, first_user_at))
 
     def _busy_s(self, sums: RequestSums, end: LoadEnd) -> float:
-        """Return the mean time that a user spent on the window's successful requests, and on thinking before them."""
-        latencies = self._uncorrected if self._open_loop else sums.latencies_of()
-        return (latencies.total * latencies.mean_us / 1e6 + end.think_s) / self._most_users
+        """Return the time that all users need for the window's successes, at the mean latency of any success in it.
+        Only an open loop's own requests have a latency without the wait for a free user."""
+        latencies = self._uncorrected if self._open_loop else sums.latencies_with_warmup()
+        return (sums.ok.total() * latencies.mean_us / 1e6 + end.think_s) / self._most_users
 
     def _outcome_of(self, sums: RequestSums, started: float, ended: float, *, stopped_early: bool) -> RunOutcome:
         latencies = sums.latencies_of()
