@@ -146,6 +146,13 @@ async def test_the_warm_ups_responses_make_no_server_faster_than_it_was():
     assert ended.result.outcome.rps == pytest.approx(600, rel=0.2)
 
 
+async def test_a_rate_that_meets_an_outage_has_the_throughput_of_its_duration():
+    line = "--scenario read-10u --rate 50 --request-timeout 10s"
+    by_count, _ = await run_on(all_hang(2, 9, otherwise=0.005), f"{line} --count 200")
+    by_duration, _ = await run_on(all_hang(2, 9, otherwise=0.005), f"{line} --duration 4")
+    assert by_count.result.outcome.rps == by_duration.result.outcome.rps == pytest.approx(25, rel=0.03)
+
+
 async def test_a_count_that_its_duration_cuts_short_leaves_out_the_backlog():
     ended, _ = await run_on(queue(50), "--scenario read-10u --users 40 --count 110 --duration 1.5")
     assert ended.result.outcome.requests == 110
