@@ -135,6 +135,7 @@ class Session:
         event = self._with_node_names(event)
         if isinstance(event, ProgressMade | PhaseChanged):
             self.final_checks.note_progress()
+        # The cleanup's wait for a leader reports each second, which must not put off its own time limit.
         if isinstance(event, ProgressMade) and event.activity is not Phase.WAITING:
             self._shutdown_deadline.note_progress()
         if isinstance(event, ClusterRestarted) and event.restart.settled_at is not None:

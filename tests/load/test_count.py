@@ -166,3 +166,12 @@ def test_think_time_counts_only_in_the_window_and_before_a_request():
 def test_the_shares_of_the_workers_follow_their_users(count, expected):
     users = [2, 2, 1, 0]
     assert [share_of_count(count, sum(users[:index]), own, 5) for index, own in enumerate(users)] == expected
+
+
+def test_a_count_has_a_last_response_only_when_all_its_requests_have_ended():
+    quota = RequestQuota(2)
+    quota.begin(MeasuredWindow(10.0))
+    quota.end_request(10.0, 11.0)
+    assert quota.added_to(LoadEnd()).last_response_s is None
+    quota.end_request(11.0, 12.5)
+    assert quota.added_to(LoadEnd()).last_response_s == 2.5

@@ -10,7 +10,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, EXIT_INTERRUPTED
 from confman_tui.session.election_wait import may_be_electing
-from confman_tui.session.events import Phase, PhaseChanged, SampleRecorded
+from confman_tui.session.events import Phase, PhaseChanged, ProgressMade, SampleRecorded
 from confman_tui.session.running.seeding import seed_if_needed
 from confman_tui.session.session_thread import CLOSE_WITHIN_S
 from confman_tui.settings.faults.kinds import FaultKind
@@ -117,6 +117,8 @@ async def test_the_wait_ends_after_a_usual_election_and_needs_a_majority(nodes_d
         phases = {event.phase: event.at for event in recorded.of(PhaseChanged)}
         assert simulated_now() - phases[Phase.CLEANING] == pytest.approx(limit_s, abs=0.5)
     assert (Phase.WAITING in phases) == (nodes_down == 1)
+    shown_s = [event.done for event in recorded.of(ProgressMade) if event.activity is Phase.WAITING]
+    assert shown_s == (list(range(round(limit_s))) if nodes_down == 1 else [])
     assert session.result.verdict.exit_code == EXIT_DATA_LEFT_BEHIND
 
 
@@ -125,6 +127,12 @@ async def test_members_without_an_endpoint_may_be_electing_while_the_only_endpoi
     members = Membership.assumed(NODES[:1]).updated(MemberList((), count=MemberCount(members=3, voters=3)), {})
     view = ClusterView(0.0, (NodeView(NODES[0], state),), leader="member-2", known_membership=members)
     assert may_be_electing(view) is may_elect
+
+
+async def test_no_election_is_awaited_while_the_leader_responds():
+    nodes = (NodeView(NODES[0], NodeState.LEADER), *(NodeView(node, NodeState.FOLLOWER) for node in NODES[1:]))
+    assert may_be_electing(ClusterView(0.0, nodes[1:], leader=None, known_membership=Membership.assumed(NODES)))
+    assert not may_be_electing(ClusterView(0.0, nodes, leader=NODES[0], known_membership=Membership.assumed(NODES)))
 
 
 @pytest.mark.parametrize(("election_s", "claim_stays"), [(USUAL_ELECTION_S - 1, False), (HOUR_S, True)])
