@@ -6,15 +6,17 @@ import pytest
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
+from confman_tui.cluster.states import NodeState
 from confman_tui.core.sizes import MB
 from confman_tui.core.text.numbers import time_of_day
 from confman_tui.measurement.saturation import GeneratorSample
-from confman_tui.session.events import GeneratorWatched, MetricsScraped, NodesSampled
+from confman_tui.session.events import ClusterChanged, GeneratorWatched, MetricsScraped, NodesSampled
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
 from confman_tui.tui.charts.ticks import RowScale
 from confman_tui.tui.time_series.nodes import NodeStore
 from confman_tui.tui.time_series.snapshots import MAX_SNAPSHOTS_PER_NODE, SnapshotStore
-from tests.support import screen_story
+from confman_tui.tui.time_series.store import History
+from tests.support import chart_history, screen_story
 from tests.support.screen import open_screen
 
 A, B, _ = screen_story.NODES
@@ -140,3 +142,23 @@ def test_the_longest_snapshot_outlasts_the_bounded_history():
     store.add(LoggedSnapshot(A, 20.0 + second, 0.1) for second in range(MAX_SNAPSHOTS_PER_NODE))
     assert store.between(A, 0.0, 15.0) == []
     assert (store.counts[A], store.longest[A].seconds) == (MAX_SNAPSHOTS_PER_NODE + 1, 4.0)
+
+
+@pytest.mark.parametrize(
+    ("state", "restarts", "expected"),
+    [
+        (NodeState.REFUSED, 1, [(8, 10)]),
+        (NodeState.SILENT, 0, [(0, 2), (8, 10)]),
+        (NodeState.NOT_READY, 0, [(0, 10)]),
+    ],
+)
+def test_timings_are_not_drawn_for_the_time_in_which_the_node_was_away(state, restarts, expected):
+    start = chart_history.T0
+    node = chart_history.NODES[0]
+    history = History()
+    for at, now in ((0, NodeState.FOLLOWER), (2, state), (8, NodeState.FOLLOWER), (11, NodeState.FOLLOWER)):
+        history.apply(ClusterChanged(chart_history.view(start + at, now, since=start + at), 0.0))
+    activity = NodeActivity(start, start + 10, applies=Durations(10, 25.0, 5.0, 10.0), restarts=restarts)
+    history.apply(MetricsScraped(NodeScrape(node, start + 10, activity=activity)))
+    periods = history.activity_periods(node, start, start + 11)
+    assert [(since - start, until - start) for since, until, _ in periods] == expected

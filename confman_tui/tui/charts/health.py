@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Literal
 
-from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
 from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
+from confman_tui.tui.time_series.store import ActivityPeriod
 
 _MIN_MS = 5.0
 """The upper bound of the metrics' smallest histogram bucket; shorter durations are drawn at this height."""
@@ -42,22 +42,21 @@ class HeartbeatPlot(TimePlot):
     def plot(self, view: PlotView) -> Plot:
         grid = view.grid
         history = view.history
-        # A span is a node's activity between two scrapes.
-        spans_by_node = {node: list(history.metrics.spans(node, grid.start, grid.end)) for node in history.nodes}
-        all_spans: list[NodeActivity] = []
-        for spans in spans_by_node.values():
-            all_spans += spans
-        has_p99 = any(span.flushes.p99_ms or span.heartbeats.p99_ms for span in all_spans)
+        periods_by_node = {node: history.activity_periods(node, grid.start, grid.end) for node in history.nodes}
+        all_periods: list[ActivityPeriod] = []
+        for periods in periods_by_node.values():
+            all_periods += periods
+        has_p99 = any(activity.flushes.p99_ms or activity.heartbeats.p99_ms for _, _, activity in all_periods)
         suffix = " p99" if has_p99 else ""
 
         lines = []
-        for place, (node, spans) in enumerate(spans_by_node.items()):
+        for place, (node, periods) in enumerate(periods_by_node.items()):
             name = f"fsync{suffix} {view.names(node)}"
-            lines.append(Series(name, member_role(place), _peaks_ms(spans, "flushes", grid)))
+            lines.append(Series(name, member_role(place), _peaks_ms(periods, "flushes", grid)))
         # the heartbeats last, so that no fsync line hides them
-        lines.append(Series(f"heartbeat{suffix}", "good", _peaks_ms(all_spans, "heartbeats", grid)))
+        lines.append(Series(f"heartbeat{suffix}", "good", _peaks_ms(all_periods, "heartbeats", grid)))
 
-        gaps = gaps_while_idle(view, lines, ((span.since, span.until) for span in all_spans))
+        gaps = gaps_while_idle(view, lines, ((since, until) for since, until, _ in all_periods))
         return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True, gaps=gaps)
 
 
@@ -72,11 +71,11 @@ def gaps_while_idle(view: PlotView, series: Sequence[Series], observed: Iterable
     return reading_gaps(grid, [line.values for line in series], view.axis.now, known)
 
 
-def _peaks_ms(spans: Iterable[NodeActivity], field: Literal["flushes", "heartbeats"], grid: Grid) -> ColumnValues:
-    """Return each column's slowest WAL fsync or heartbeat, from the spans that cover it."""
+def _peaks_ms(periods: Iterable[ActivityPeriod], field: Literal["flushes", "heartbeats"], grid: Grid) -> ColumnValues:
+    """Return each column's slowest WAL fsync or heartbeat, from the periods that cover it."""
     peaks = []
-    for span in spans:
-        durations = getattr(span, field)
+    for since, until, activity in periods:
+        durations = getattr(activity, field)
         if durations.count:
-            peaks.append((span.since, span.until, max(durations.peak_ms, _MIN_MS)))
+            peaks.append((since, until, max(durations.peak_ms, _MIN_MS)))
     return grid.peaks(peaks)

@@ -49,11 +49,11 @@ class NodeMetricPlot(TimePlot):
 
     def _periods(self, history: History, node: str, start: float, end: float) -> Iterator[_Period]:
         if self.metric.is_scraped:
-            for span in history.metrics.spans(node, start, end):
+            for since, until, span in history.activity_periods(node, start, end):
                 value = self._value(NodeReadings(activity=span))
                 if value and self.metric.source is MetricSource.COUNTER:
                     value /= span.until - span.since
-                yield span.since, span.until, value
+                yield since, until, value
         else:
             for since, until, usage in history.inside_nodes.usage(node, start, end):
                 yield since, until, self._value(NodeReadings(usage=usage))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from confman_tui.clients.metrics.activity import Durations, NodeActivity
+from confman_tui.clients.metrics.activity import Durations
 from confman_tui.core.sizes import MB
 from confman_tui.core.text.numbers import time_of_day
 from confman_tui.tui.charts.columns import ColumnValues
@@ -14,6 +14,7 @@ from confman_tui.tui.charts.inside_nodes import LOG_MARK
 from confman_tui.tui.layout import READABLE_GRAPH_ROWS
 from confman_tui.tui.nodes.snapshots import shortest_election_timeout_ms
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.time_series.store import ActivityPeriod
 
 _MIN_CPU_TOP_PER_CENT = 10
 _MAX_READING_AGE_S = 3.0
@@ -76,36 +77,36 @@ class NodeTimingPlot(_NodePlot):
         self.placeholders = (f"no {' or '.join(self._names)} in this period",)
 
     def plot(self, view: PlotView) -> Plot:
-        spans = view.history.metrics.spans(self._node, view.grid.start, view.grid.end)
+        periods = view.history.activity_periods(self._node, view.grid.start, view.grid.end)
         if len(self._fields) == 1:
             title = f"{self._names[0]} time · ms, log"
-            lines = _mean_and_peak(view, spans, self._fields[0])
+            lines = _mean_and_peak(view, periods, self._fields[0])
         else:
             title = f"mean {' and '.join(self._names)} time · ms, log"
             lines = [
-                Series(name, role, _means(view, spans, field))
+                Series(name, role, _means(view, periods, field))
                 for name, role, field in zip(self._names, ("p50", "max"), self._fields, strict=True)
             ]
-        gaps = gaps_while_idle(view, lines, ((span.since, span.until) for span in spans))
+        gaps = gaps_while_idle(view, lines, ((since, until) for since, until, _ in periods))
         return Plot(title, lines=lines, log_ms=True, gaps=gaps)
 
 
-def _timings(spans: Sequence[NodeActivity], field: str) -> Iterator[tuple[float, float, Durations]]:
-    for span in spans:
-        durations: Durations = getattr(span, field)
+def _timings(periods: Sequence[ActivityPeriod], field: str) -> Iterator[tuple[float, float, Durations]]:
+    for since, until, activity in periods:
+        durations: Durations = getattr(activity, field)
         if durations.count:
-            yield span.since, span.until, durations
+            yield since, until, durations
 
 
-def _means(view: PlotView, spans: Sequence[NodeActivity], field: str) -> ColumnValues:
-    return view.grid.peaks((start, end, durations.mean_ms) for start, end, durations in _timings(spans, field))
+def _means(view: PlotView, periods: Sequence[ActivityPeriod], field: str) -> ColumnValues:
+    return view.grid.peaks((start, end, durations.mean_ms) for start, end, durations in _timings(periods, field))
 
 
-def _mean_and_peak(view: PlotView, spans: Sequence[NodeActivity], field: str) -> list[Series]:
-    timings = list(_timings(spans, field))
+def _mean_and_peak(view: PlotView, periods: Sequence[ActivityPeriod], field: str) -> list[Series]:
+    timings = list(_timings(periods, field))
     has_p99 = any(durations.p99_ms is not None for _, _, durations in timings)
     peaks = view.grid.peaks((start, end, durations.peak_ms) for start, end, durations in timings)
-    return [Series("mean", "p50", _means(view, spans, field)), Series("p99" if has_p99 else "max ≤", "max", peaks)]
+    return [Series("mean", "p50", _means(view, periods, field)), Series("p99" if has_p99 else "max ≤", "max", peaks)]
 
 
 class NodeSnapshotPlot(_NodePlot):

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.runner_status import StepResult
 from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.time_series.store import History
+from confman_tui.tui.time_series.store import LOAD_PHASES, History
+
+MAX_SAMPLE_AGE_S = 3.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +47,15 @@ class Frame:
         if state.is_replay or state.command or state.watch_summary is not None or state.runner is not None:
             return False
         return not state.shown_rows and state.step_row is None and state.steps is None
+
+    @property
+    def live_sample(self) -> SecondSample | None:
+        """The last second of the load that is running; None if it has ended, or its reports have stopped. A run lasts
+        longer than its load: its writes are still read back."""
+        sample = self.state.sample
+        if sample is None or self.state.phase not in LOAD_PHASES:
+            return None
+        return sample if self.now - sample.end <= MAX_SAMPLE_AGE_S else None
 
     @property
     def selected_result(self) -> ScenarioResult | None:

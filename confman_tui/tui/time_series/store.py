@@ -13,9 +13,10 @@ from copy import copy
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
+from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
-from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import NO_RESPONSE_STATES, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.core.text.numbers import format_target_rate
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.measurement.sample import SecondSample
@@ -39,7 +40,8 @@ _INSTANT_S = 1e-3
 """The length of the period that stands for a single moment in queries."""
 WARMUP = "warm-up"
 """The name under which a warm-up period is recorded in place of its scenario's name."""
-_LOAD_PHASES = (events.Phase.RUNNING, events.Phase.DRILL, events.Phase.STOPPING)
+ActivityPeriod = tuple[float, float, NodeActivity]
+LOAD_PHASES = (events.Phase.RUNNING, events.Phase.DRILL, events.Phase.STOPPING)
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,7 +189,7 @@ class History:
             # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
             has_data = self.earliest_time is not None
             self._begin_anew(cleared_at=event.at if has_data else self._cleared_at)
-        elif event.phase not in _LOAD_PHASES:
+        elif event.phase not in LOAD_PHASES:
             self.load_reported_until = None
         if event.chosen_names:
             self.chosen_names = dict(event.chosen_names)
@@ -281,6 +283,24 @@ class History:
         for (second, slowest_s), (next_second, _) in pairwise(entries):
             if slowest_s is not None and start - _MAX_POLL_ENTRY_S < second < end:
                 periods.append((second, min(next_second, second + _MAX_POLL_ENTRY_S), slowest_s))
+        return periods
+
+    def activity_periods(self, node: str, start: float, end: float) -> list[ActivityPeriod]:
+        """Return (start, end, activity) for the times in which the node can have done what its scrapes report.
+
+        Two scrapes may lie on both sides of a time in which the node was down or paused, which is cut out. If it was
+        restarted, its counters began anew, so only the time after its return is left.
+        """
+        periods = []
+        for span in self.metrics.spans(node, start, end):
+            since = span.since
+            for began, ended, (state, _) in self.timeline.roles.states(node, span.since, span.until):
+                if state not in UNREACHABLE_STATES:
+                    continue
+                if since < began and not span.restarts:
+                    periods.append((since, began, span))
+                since = ended
+            periods.append((since, span.until, span))
         return periods
 
     def samples(self, start: float, end: float) -> list[SecondsBucket]:

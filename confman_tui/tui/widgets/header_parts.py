@@ -35,6 +35,7 @@ from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, PartRank, clean
+from confman_tui.tui.time_series.store import LOAD_PHASES
 
 TUI_LAG_LIMIT_S = 0.1
 """From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
@@ -85,14 +86,15 @@ def writes_badge(frame: Frame, theme: ThemeStyles) -> Part:
         reason = main_reason(state.open_downtime.parts[-1:], state.open_downtime.reason)
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
         return _badge(f"✕ WRITE DOWNTIME{why}", theme.alarm, theme, short="✕ DOWNTIME")
-    if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
+    sample = frame.live_sample
+    if sample is not None and sample.still_stalled:
         users = counted(sample.still_stalled, "user")
         return _badge(f"▲ client stall · {users}", theme.warn, theme, short="▲ stall")
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S:
-        if _load_is_refused(state):
+        if sample is not None and not REFUSAL_CAUSES.isdisjoint(sample.failed):
             return _badge("▲ requests throttled or denied", theme.warn, theme, short="▲ refused")
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads_badge(state, theme) or _badge("○ no write traffic", theme.dim, theme)
+        return _reads_badge(sample, theme) or _badge("○ no write traffic", theme.dim, theme)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
         return _badge("▲ writes wait for a leader", theme.warn, theme, short="▲ writes wait")
@@ -112,18 +114,12 @@ def _restart_badge(frame: Frame, theme: ThemeStyles) -> Part | None:
     return None
 
 
-def _reads_badge(state: UiState, theme: ThemeStyles) -> Part | None:
-    sample = state.sample
+def _reads_badge(sample: SecondSample | None, theme: ThemeStyles) -> Part | None:
     if sample is None or not (sample.reads_ok or sample.reads_failed):
         return None
     if not sample.reads_ok:
         return _badge("✕ ALL READS FAIL", theme.alarm, theme)
     return _badge("● reads succeed", theme.good, theme)
-
-
-def _load_is_refused(state: UiState) -> bool:
-    sample = state.sample if state.running_scenario is not None else None
-    return sample is not None and not REFUSAL_CAUSES.isdisjoint(sample.failed)
 
 
 def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Part:
@@ -350,8 +346,8 @@ def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) 
 
 def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
     """Return what limits the run, as a badge; or else what filled the machine or the generator in the last second."""
-    sample: SecondSample | None = frame.state.sample
-    limit = frame.state.generator_bound
+    sample = frame.live_sample
+    limit = frame.state.generator_bound if frame.state.phase in LOAD_PHASES else None
     used = frame.state.generator_sample
     if limit is not None:
         label = limit.bottleneck.label
@@ -378,7 +374,7 @@ def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
 
 
 def _generator_diagnostics(frame: Frame, theme: ThemeStyles) -> list[Part]:
-    sample = frame.state.sample
+    sample = frame.live_sample
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
         text = f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms"
         return [Part(text, theme.warn, rank=PartRank.CONTEXT)]

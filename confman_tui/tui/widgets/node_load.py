@@ -12,15 +12,13 @@ from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import has_a_rate
 from confman_tui.tui.text import Part, PartRank
 
-MAX_SAMPLE_AGE_S = 3.0
-
 
 def current_sample(frame: Frame) -> SecondSample | None:
-    """Return the last second of the load that is running; None without one, or if its reports have stopped."""
-    sample = frame.state.sample
-    if sample is None or frame.state.phase not in (Phase.RUNNING, Phase.DRILL):
+    """Return the load's last second if it has a rate: it is long enough, and the users still start requests."""
+    sample = frame.live_sample
+    if sample is None or frame.state.phase is Phase.STOPPING:
         return None
-    return sample if has_a_rate(sample) and frame.now - sample.end <= MAX_SAMPLE_AGE_S else None
+    return sample if has_a_rate(sample) else None
 
 
 def load_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
