@@ -104,7 +104,7 @@ def test_a_returned_follower_catches_up_for_30_s_whatever_its_first_entries(repo
     cluster.run(2)
     cluster.kinds.clear()
     health = cluster.run(29, still=[2], not_serving=[2])
-    assert health_headline(health) == "healthy: 2 of 3 voters up, 1 catching up, tolerates 0 more failures"
+    assert health_headline(health) == "n3 catching up: 2 of 3 voters up, tolerates 0 more failures"
     assert not cluster.kinds
     assert cluster.run(2, still=[2]).findings[0].kind is Problem.MEMBER_STALLED
 

@@ -6,6 +6,7 @@ import pytest
 
 from confman_tui.cluster.health.model import Health
 from confman_tui.faults.quorum import quorum_risk
+from confman_tui.presentation.tables.health_tables import drill_warning, health_tone, health_word
 from confman_tui.session.events import HealthChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.plugins import MINIMAL
@@ -62,6 +63,7 @@ async def test_a_follower_that_catches_up_is_never_a_finding_once_it_responds():
         await asyncio.sleep(6)
     since_return = [health for health in healths(recorded) if health.members[2].role != "down"]
     assert {health.state for health in since_return} == {Health.HEALTHY}
+    assert (health_tone(since_return[-1]), drill_warning(since_return[-1])) == ("good", "")
     assert (since_return[-1].tolerates, since_return[-1].progress_not_checked) == (1, False)
 
 
@@ -74,11 +76,14 @@ async def test_a_follower_that_returns_stuck_is_catching_up_and_after_30_s_stall
         await asyncio.sleep(12)
         health = healths(recorded)[-1]
         assert (health.state, health.tolerates_at_most, health.members[0].problem_text) == ("healthy", 0, "catching up")
+        assert (health_word(health), health_tone(health)) == (f"{health.members[0].name} catching up", "warn")
+        assert f"{health.members[0].name} catching up" in drill_warning(health)
         assert "catching up" in quorum_risk(
             session.cluster.incidents.fault_tracker.log, FaultKind.KILL, cluster.urls[1]
         )
         await asyncio.sleep(13)
     stalled = [health for health in healths(recorded) if health.members[0].evidence.progresses is False]
+    assert drill_warning(stalled[0]).startswith(f"The cluster is degraded: {health.members[0].name} is not applying")
     assert 30 <= stalled[0].at - last_entry_at <= 33
     assert {health.state for health in healths(recorded) if health.at >= stalled[0].at} == {Health.DEGRADED}
 

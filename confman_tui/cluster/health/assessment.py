@@ -114,8 +114,7 @@ def _with_failure_tolerance(health: ClusterHealth) -> ClusterHealth:
     members = health.members
     non_voters = health.unidentified_non_voters
     at_least = 0 if health.size_unknown else failure_tolerance(members, non_voters=non_voters)
-    catching_up = [member.name for member in members if member.evidence.catching_up]
-    at_most = failure_tolerance(members, catching_up, optimistic=True, non_voters=non_voters)
+    at_most = failure_tolerance(members, health.catching_up, optimistic=True, non_voters=non_voters)
     return replace(health, tolerates=max(0, at_least), tolerates_at_most=max(0, at_most))
 
 
@@ -339,6 +338,7 @@ def _stalled_finding(member: MemberHealth) -> HealthFinding:
         condition=member.problem_text,
         read_error=error,
         may_be_restoring=member.evidence.may_be_restoring,
+        is_log_stuck=member.evidence.progresses is False,
         system_advice=advice,
     )
 

@@ -138,6 +138,8 @@ class LogProgress:
             if missed_up_to is not None and applied >= missed_up_to and self._away_since == inf:
                 self._returned_at = None
         lag = leader.commits.lag_of(applied, self._read_at)
+        if self._is_stalled and not leader.has_leader:
+            return Progress.STALLED  # it may be compared with itself, as the furthest of those that still respond
         if lag == 0:
             self._behind_since = inf
             self._is_stalled = False
@@ -151,6 +153,8 @@ class LogProgress:
         return self._while_behind(behind_s, leader)
 
     def _by_counter(self, leader: LeadersLog, now: float) -> Progress:
+        if self._is_stalled:
+            return Progress.STALLED
         if self._away_since < inf or now - self._read_at > MAX_EVIDENCE_AGE_S:
             return Progress.NOT_CHECKED
         if self._returned_at is not None and self._moved_after >= self._returned_at + FIRST_ENTRIES_S:
@@ -161,7 +165,7 @@ class LogProgress:
         # A leader that has failed may not have told the member of its last commits.
         behind_s = min(self._read_at, commits.read_at) - self._behind_since
         grace_s = FAILURE_GRACE_S if self._returned_at is None else 0.0
-        if behind_s >= grace_s or self._is_stalled:
+        if behind_s >= grace_s:
             return self._while_behind(behind_s, leader)
         stands_still = self._unchanged_since < self._read_at
         leader_just_grew = commits.grew_at > max(self._unchanged_since, self._read_at - STALLED_S)

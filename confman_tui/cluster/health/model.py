@@ -203,6 +203,11 @@ class ClusterHealth:
         return worst if worst is not None and worst.kind in kinds else None
 
     @property
+    def catching_up(self) -> tuple[str, ...]:
+        """The names of the members that are `MemberEvidence.catching_up`, which is no finding."""
+        return tuple(member.name for member in self.members if member.evidence.catching_up)
+
+    @property
     def alarms(self) -> tuple[str, ...]:
         return tuple(finding.topic for finding in self.findings if finding.kind is Problem.ALARM)
 

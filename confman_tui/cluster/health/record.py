@@ -10,7 +10,8 @@ from __future__ import annotations
 from copy import copy
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role
+from confman_tui.cluster.health.findings.of_members import MemberStalled
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,16 +70,21 @@ def _after_absence(seen: SeenFinding, health: ClusterHealth, elapsed_s: float) -
         finding=seen.without_timeout or seen.finding,
         seconds=seen.seconds + elapsed_s if seen.active else seen.seconds,
         active=False,
-        cleared=seen.cleared or _shows_end_of(seen.finding, health),
+        cleared=seen.cleared or shows_end_of(seen.finding, health),
     )
 
 
-def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
-    """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""
-    down = {member.name for member in health.members if member.role is Role.DOWN}
+def shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
+    """Return whether this assessment, which lacks the finding, is evidence that the problem is gone.
+
+    A finding also vanishes when it can't be observed: its member is down, nothing responds, or there is no leader to
+    compare the member with. Example: n1 is stalled, and the leader n2 is killed. Until the election is over, no member
+    is called stalled, but n1 is as stuck as before.
+    """
+    affected = [member for member in health.members if member.name in finding.members]
     no_member_observed = all(member.role in (Role.DOWN, Role.UNKNOWN) for member in health.members)
     is_unreachable = any(other.kind is Problem.UNREACHABLE for other in health.findings)
-    if finding.member in down or no_member_observed or is_unreachable:
+    if no_member_observed or is_unreachable or not all(_is_rid_of(finding, member) for member in affected):
         return False
 
     # The problem may go on as another finding: with another severity, or as "no quorum" after "no leader".
@@ -86,6 +92,23 @@ def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
     if finding.kind is Problem.NO_LEADER:
         continuing_kinds.append(Problem.NO_QUORUM)
     return not any(other.kind in continuing_kinds and other.about == finding.about for other in health.findings)
+
+
+def _is_rid_of(finding: HealthFinding, member: MemberHealth) -> bool:
+    """Return whether the member was observed to be without the finding's problem."""
+    evidence = member.evidence
+    if member.role is Role.DOWN:
+        return False
+    if isinstance(finding, MemberStalled) and finding.is_log_stuck:
+        return evidence.progresses is True
+    if finding.kind is Problem.MEMBER_STALLED:
+        return member.works is True
+    if finding.kind is Problem.LINK_DOWN:
+        doubted_peers = {*evidence.cut_from, *evidence.unconfirmed_links}
+        return member.role is not Role.NOT_READY and doubted_peers.isdisjoint(finding.members)
+    if finding.kind is Problem.MEMBER_NOT_READY:
+        return member.role is not Role.NOT_READY
+    return True
 
 
 class HealthRecord:

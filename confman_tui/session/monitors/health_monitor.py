@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 
 from confman_tui.cluster.health.differing_data import DifferingData
 from confman_tui.cluster.health.injected import with_injected_causes
-from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
+from confman_tui.cluster.health.record import shows_end_of
 from confman_tui.cluster.health.repeated_errors import RepeatedErrors
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
@@ -26,6 +27,8 @@ UNDER_LOAD_EMIT_INTERVAL_S = 5.0
 """The interval during an undisturbed run: longer, because any work on this thread delays the load's requests."""
 COUNTERS_INTERVAL_S = 1.0
 """The interval of scrapes while something seems to stand still."""
+_HIDDEN_BY_ELECTIONS = (Problem.MEMBER_STALLED, Problem.LINK_DOWN)
+"""The problems that are only assessed while there is a leader."""
 
 
 class HealthMonitor:
@@ -44,6 +47,7 @@ class HealthMonitor:
         self._counters_read_at = -inf
         self._emit = emit
         self._ever_raised: set[object] = set()
+        self._out_of_sight: list[HealthFinding] = []
         self._repeated_errors = RepeatedErrors()
         self._differing_data = DifferingData()
 
@@ -87,16 +91,29 @@ class HealthMonitor:
         old = {finding.key: finding for finding in before.findings} if before is not None else {}
         remaining = {(finding.kind, finding.about) for finding in health.findings}
         raised = tuple(finding for finding in health.findings if finding.key not in old)
-        cleared = tuple(finding for finding in old.values() if (finding.kind, finding.about) not in remaining)
+        vanished = [finding for finding in old.values() if (finding.kind, finding.about) not in remaining]
+        cleared = self._clear(vanished, health)
         news = (
             before is None
-            or bool(raised or cleared)
+            or bool(raised or vanished or cleared)
             or _states_and_fault_tolerance(before) != _states_and_fault_tolerance(health)
         )
         recurring = tuple(finding for finding in raised if finding.key in self._ever_raised)
         self._ever_raised.update(finding.key for finding in raised)
         self._emit(HealthChanged(health, news, raised, cleared, recurring))
         return health
+
+    def _clear(self, vanished: Sequence[HealthFinding], health: ClusterHealth) -> tuple[HealthFinding, ...]:
+        """Return the findings that are over now. One that has only dropped out of sight is kept until its end is
+        seen, or until it is found again."""
+        present = {(finding.kind, finding.about) for finding in health.findings}
+        absent = [
+            finding for finding in (*self._out_of_sight, *vanished) if (finding.kind, finding.about) not in present
+        ]
+        self._out_of_sight = [
+            finding for finding in absent if finding.kind in _HIDDEN_BY_ELECTIONS and not shows_end_of(finding, health)
+        ]
+        return tuple(finding for finding in absent if finding not in self._out_of_sight)
 
 
 def _states_and_fault_tolerance(health: ClusterHealth) -> list[object]:

@@ -18,6 +18,9 @@ from confman_tui.tui.text import GAP, Part, PartRank, clean, fit, fit_line
 from confman_tui.tui.widgets import header_parts
 from confman_tui.tui.widgets.lines import FrameLines
 
+_HEALTH_GLYPHS = {"good": "●", "warn": "▲", "bad": "✕"}
+_MAX_HEALTH_CHARS = 50
+
 
 class Header(FrameLines):
     def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
@@ -71,8 +74,9 @@ def _health_parts(health: ClusterHealth | None, theme: ThemeStyles) -> list[Part
         return []
     if health.why_unknown:
         return [Part(f"▲ health {health_word(health)}", theme.warn)]
-    glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]
-    word, style = f"{glyph} {health_word(health)}", theme.tone(health_tone(health))
+    tone = health_tone(health)
+    word = f"{_HEALTH_GLYPHS[tone]} {clean(health_word(health), _MAX_HEALTH_CHARS)}"
+    style = theme.tone(tone)
     if health.state is Health.UNAVAILABLE:
         return [Part(word, style)]
     if any(finding.kind is Problem.DATA_DIFFERS for finding in health.findings):

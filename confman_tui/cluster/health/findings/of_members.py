@@ -60,6 +60,8 @@ class MemberStalled(HealthFinding, frozen=True, kw_only=True):
     """The member's `MemberHealth.problem_text`."""
     read_error: str = ""
     may_be_restoring: bool = False
+    is_log_stuck: bool = False
+    """Whether it applies nothing. If not, only its reads or its connections fail."""
 
     def predicate(self, words: Phrasing) -> str:
         text = f"{words.is_} {words.quote(self.condition)}{words.because(self.read_error)}"
