@@ -320,6 +320,13 @@ class ReadsJudged:
     """Whether reads that are not linearizable fail the run (``--check-reads strict``)."""
 
 
+class DrillRoundWaits(msgspec.Struct, frozen=True):
+    """The drill's next round can't begin yet. Each event replaces the previous one."""
+
+    why: str
+    """Such as ``node-1 is catching up``; empty once the wait is over."""
+
+
 @dataclass(frozen=True, slots=True)
 class DrillRoundEnded:
     round: DrillRound
@@ -435,6 +442,7 @@ Event = (
     | StreamsSampled
     | ReadsJudged
     | CheckEnded
+    | DrillRoundWaits
     | DrillRoundEnded
     | DrillResult
     | SeriesStepEnded

@@ -40,3 +40,32 @@ async def test_the_line_follows_the_latest_incident(tmp_path):
 
         line = await line_after(board, events.WindowClosed(WriteWindow(start + 30, start + 30.8, 0.02)))
         assert line.startswith("so far · client stall max 7.23 s · write downtime max 1.62 s")
+
+
+@pytest.mark.parametrize(
+    ("kind", "beginning"),
+    [(FaultKind.RESTART, "✓ write-10u passed"), (None, "✓ write-10u passed"), (FaultKind.KILL, "so far · write")],
+)
+async def test_a_downtime_after_the_run_replaces_its_verdict_only_after_a_new_fault(tmp_path, kind, beginning):
+    async with open_screen(tmp_path, (80, 24)) as board:
+        start = board.clock.now
+        await board.emit(events.ScenarioStarted("write-10u", start, 10, 15.0, 100, 1024))
+        board.clock.now = start + 15
+        await board.emit(events.ScenarioEnded(story.result("write-10u", 10, start, start + 15)))
+        board.clock.now = start + 25
+        if kind is not None:
+            await board.emit(events.FaultCaused(Fault(kind, story.NODES[1], start + 20)))
+        line = await line_after(board, events.WindowClosed(WriteWindow(start + 22, start + 22.4, 0.02)))
+        assert line.startswith(beginning)
+        assert "0.40" in board.app.state.log.lines[-1].text
+
+
+async def test_a_round_says_what_it_waits_for_until_it_begins(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
+        now = board.clock.now
+        await board.emit(
+            events.PhaseChanged(events.Phase.DRILL, now), events.ScenarioStarted("drill", now, 10, None, 100, 1024)
+        )
+        line = await line_after(board, events.DrillRoundWaits("node-1 is not applying the log"))
+        assert line.endswith("round 1 waits: node-1 is not applying the log")
+        assert "waits" not in await line_after(board, events.DrillRoundWaits(""))

@@ -31,7 +31,15 @@ from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.existing_data import refuse_writes
-from confman_tui.session.events import DrillResult, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
+from confman_tui.session.events import (
+    DrillResult,
+    DrillRound,
+    DrillRoundEnded,
+    DrillRoundWaits,
+    Level,
+    Phase,
+    ScenarioEnded,
+)
 from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down
@@ -209,6 +217,9 @@ class SessionDrillHost:
         while wait and not (stalls.all_stalls_over(ended) or self.stopping) and self.now() < deadline:
             await self.sleep(0.05)
         return stalls.stall_between(began, ended)
+
+    def round_waits(self, why: str) -> None:
+        self._session.emit(DrillRoundWaits(why))
 
     def round_ended(self, round_: DrillRound) -> None:
         self._session.emit(DrillRoundEnded(round_))

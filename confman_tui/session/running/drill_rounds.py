@@ -53,6 +53,7 @@ _ONLY_REFUSED_S = 12.0
 _REFUSED_TEXT = "the writes were throttled or denied, which says nothing about the cluster"
 _LONGER_WAIT_TEXT = " (--wait extends this limit)"
 _CHECK_EVERY_S = 0.05
+_REPORT_WAIT_EVERY_S = 1.0
 _HANGING_WRITES_WAIT_S = 10.0
 """How long a round waits for the writes that hang in its downtime: they decide how long it was."""
 IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
@@ -94,6 +95,9 @@ class DrillHost(Protocol):
         """Return how long clients were blocked since ``began``. With ``wait``, first wait for the stall to end, so that
         no later round counts the same stall."""
 
+    def round_waits(self, why: str) -> None:
+        """Tell the user what keeps the next round from beginning; empty when nothing does any more."""
+
     def round_ended(self, round_: DrillRound) -> None: ...
 
     async def finish(self, skipped: list[str]) -> ScenarioResult:
@@ -131,6 +135,7 @@ class _RoundRunner:
         self._log = host.tracker.log
         self._writes = host.tracker.writes
         self._plan = plan
+        self._reported_wait = ""
         self._downtime_counted_until: float | None = None
         """The end of the last write downtime that a round of the rolling restart has counted."""
 
@@ -140,8 +145,10 @@ class _RoundRunner:
         except FaultRefusedError as error:
             if not (self._host.stopping or self.lost_node):
                 self.skipped.append(f"round {number} was skipped: {error}")
-            self.halted = self.halted or bool(self._plan.members)
+            self.halted = True  # the next round would wait for the same thing, or be refused too
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
+        finally:
+            self._report_wait("")
         try:
             await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S + self._plan.election_wait_s)
             if self._plan.power_cut:
@@ -174,12 +181,12 @@ class _RoundRunner:
         host = self._host
         plan = self._plan
         began = host.now()
+        reported_at = began
         while not host.stopping:
             if not self._why_not_ready_to_inject():
                 target = "the next member" if plan.members else "all nodes" if plan.power_cut else "the leader"
                 await host.tracker.prepare(plan.kind, target, [self._next_target_node()], by=DRILL_NAME)
             if not (why := self._why_not_ready_to_inject()) and not host.stopping:
-                self.halted = True  # if it is refused in a steady state, it always will be
                 if plan.power_cut:
                     return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda cycle: not cycle.was_leader)
                 time_limit = FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
@@ -188,10 +195,25 @@ class _RoundRunner:
                 return self._log.cycles[-1:]
             self.lost_node = self._node_down_too_long(began)
             if self.lost_node or host.now() - began >= plan.steady_limit_s:
-                self.halted = self.lost_node is not None
                 raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {why}")
+            if host.now() - reported_at >= _REPORT_WAIT_EVERY_S:
+                reported_at = host.now()
+                self._report_wait(self._members_that_do_not_work() or why)
             await host.sleep(_CHECK_EVERY_S)
         raise FaultRefusedError("stopped")
+
+    def _report_wait(self, why: str) -> None:
+        if why != self._reported_wait:
+            self._reported_wait = why
+            self._host.round_waits(why)
+
+    def _members_that_do_not_work(self) -> str:
+        """Name the voters for whose sake a fault is unsafe in a cluster that is otherwise steady; empty if none is."""
+        if why_not_steady(self._log, self._writes, self._plan, self._host.now()):
+            return ""
+        members = self._log.health.assess(self._log.view).members
+        problems = (member for member in members if member.voter and member.endpoint and member.problem_text)
+        return "; ".join(f"{member.name} is {member.problem_text}" for member in problems)
 
     def _next_target_node(self) -> str:
         leader = self._log.view.leader

@@ -10,6 +10,7 @@ from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.core.text.numbers import counted
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
+from confman_tui.presentation.tables.health_tables import drill_warning
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
@@ -116,7 +117,8 @@ class FaultActions(BaseApp):
             if not plan.needs_confirmation:
                 begin()
                 return
-            dialog = ConfirmDialog("Start the drill?", (what, *plan.commands), plan.warning, "start the drill")
+            warning = f"{drill_warning(self.state.health)} {plan.warning}".strip()
+            dialog = ConfirmDialog("Start the drill?", (what, *plan.commands), warning, "start the drill")
             self.push_screen(dialog, lambda sure: begin() if sure else None)
 
         self._preview(partial(self.session.preview_drill, kind, rounds), confirm)

@@ -145,6 +145,8 @@ class UiState:
     elections_dropped: int = 0
     ongoing_election: Election | None = None
     drill_rounds: tuple[DrillRound, ...] = ()
+    why_round_waits: str = ""
+    """What keeps the drill's next round from beginning; empty if nothing does."""
     drill_ended: DrillResult | None = None
     """The last drill's verdict; None while one runs."""
     batch: Batch = field(default_factory=Batch)

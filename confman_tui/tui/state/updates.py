@@ -35,6 +35,7 @@ from confman_tui.session.events import (
     DowntimeDiagnosed,
     DrillResult,
     DrillRoundEnded,
+    DrillRoundWaits,
     ElectionAdvanced,
     ElectionEventsAdded,
     ElectionMeasured,
@@ -283,6 +284,8 @@ def _apply_result_event(state: UiState, event: Event) -> None:
         case LateWritesFound(name, keys=keys, is_amended=False) if state.last_result and state.last_result.name == name:
             # This replays a run of release 0.6.0 or earlier, in which no `RunAmended` follows the event.
             _replace_run(state, amended_by_late_writes(state.last_result, keys))
+        case DrillRoundWaits(why):
+            state.why_round_waits = why
         case DrillRoundEnded(ended_round):
             if state.drill_ended is not None:  # the rounds so far are those of the previous drill
                 state.drill_rounds = ()

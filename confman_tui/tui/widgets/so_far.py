@@ -20,14 +20,16 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.waits import Stall
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_summary import cost_text, election_duration_s, headline_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, PartRank
+from confman_tui.tui.text import Part, PartRank, clean, fit
 
 _SAME_INCIDENT_S = 0.5
 """A write downtime or a stall belongs to an election if it is no further from it than this."""
+_WAIT_WIDTHS = (96, 58, 38)
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +48,7 @@ class Incidents:
 
 
 def incidents_since(frame: Frame) -> Incidents:
-    """Return the incidents that no verdict covers yet."""
+    """Return the incidents that no verdict covers yet, unless the line keeps its verdict."""
     state = frame.state
     since = state.unjudged_since
     if _is_away_between_runs(state):
@@ -61,12 +63,33 @@ def incidents_since(frame: Frame) -> Incidents:
             last = None
         outages = tuple(outage for outage in outages if outage.start >= since)
         stalls = []
-        if (last is not None or outages) and state.has_failed_verdict:
+        if _keeps_verdict(frame, has_election=last is not None):
             return Incidents()
     if last is not None and (own := _incidents_of(last, frame, outages, stalls)):
         return replace(own, election_count=len({election.origin for election in (*elections, last)}))
     of_load = (ClientStall(stall.seconds, stall.users) for stall in stalls)
     return Incidents(None, outages, longest_stall((*map(stall_around, elections), *of_load)))
+
+
+def _has_verdict(state: UiState) -> bool:
+    """Return whether a run, a hunt or an experiment has ended, and nothing has been started since."""
+    return state.last_result is not None or (state.runner is not None and state.runner.has_ended)
+
+
+def _keeps_verdict(frame: Frame, *, has_election: bool) -> bool:
+    """Return whether the verdict of what ran last stays on the line, whatever has happened since.
+
+    - One that failed or is inconclusive always stays.
+    - Any other gives way to an election, and to a new fault.
+    - A downtime alone is left to the header and the event log. A node that is restarted after the run holds up writes
+      for a moment, and the user still wants to read what its kill has cost.
+    """
+    state = frame.state
+    if not _has_verdict(state):
+        return False
+    faults = frame.history.timeline.faults_between(state.unjudged_since, inf)
+    has_new_fault = any(fault.kind in ALL_FAULTS for fault in faults)
+    return not (has_election or has_new_fault) or state.has_failed_verdict
 
 
 def _incidents_of(election: Election, frame: Frame, outages: Sequence[Outage], stalls: Sequence[Stall]) -> Incidents:
@@ -95,7 +118,7 @@ def _is_news(election: Election, timeline: RunTimeline) -> bool:
 def incident_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
     """Return the last election or else the totals, as far as no verdict covers them."""
     incidents = incidents_since(frame)
-    if not incidents and (frame.state.last_result is not None or _may_be_restarting(frame)):
+    if not incidents and (_has_verdict(frame.state) or _may_be_restarting(frame)):
         return []
     parts = _downtime_parts(frame, incidents, theme)
     leading: list[Part] = []
@@ -213,10 +236,18 @@ def drill_progress_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     else:
         verdict = drill_part("▸ drill: no failure so far", theme.text, short="▸ no failure yet")
     rounds = state.drill_rounds
+    if state.why_round_waits:
+        return [verdict, _waiting_round_part(len(rounds) + 1, state.why_round_waits, theme)]
     if not rounds:
         return [verdict, Part("round 1", theme.text)]
     progress = drill_headline_metrics(rounds)[0].text
     return [verdict, drill_part(progress, theme.text, short=f"{len(rounds)}/{rounds[-1].total} rounds")]
+
+
+def _waiting_round_part(number: int, why: str, theme: ThemeStyles) -> Part:
+    text = clean(f"round {number} waits: {why}")
+    shorter = tuple(fit(text, width) for width in _WAIT_WIDTHS)
+    return Part(text, f"bold {theme.warn}", terse=shorter)
 
 
 def _failure_so_far(state: UiState) -> str:

@@ -155,6 +155,8 @@ def verdict_line_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
         return incidents or [Part("no election yet", theme.dim)]
     if (runner := state.runner) is not None and (state.is_step_of_runner or not incidents):
         return _runner_parts(runner, theme)
+    if state.drill_is_running and state.why_round_waits:
+        return [*drill_progress_parts(state, theme), *incidents]
     if state.drill_is_running:
         return [*drill_progress_parts(state, theme), *incidents, _unchecked_writes_part("not checked yet", theme)]
     if state.running_scenario is not None:

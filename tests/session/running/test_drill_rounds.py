@@ -317,12 +317,14 @@ async def test_a_leader_that_is_kept_with_worse_links_is_no_outage():
 
 
 @pytest.mark.heavy
-async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused():
+async def test_a_round_that_cannot_begin_says_what_it_waits_for_and_halts_the_drill():
     host = await warmed(SimulatedHost(write_s=0.5))
     ended = await run_rounds(host, replace(PLAN, rounds=2, steady_limit_s=10.0))
     assert host.faults == []
-    assert [round_.judged for round_ in ended.rounds] == [False, False]
+    assert [round_.judged for round_ in ended.rounds] == [False]
     assert "too few writes" in ended.rounds[0].reason
+    assert "too few writes" in host.waits[-2]
+    assert host.waits[-1] == ""
     assert verdict_of(ended).exit_code == 11
 
 

@@ -53,6 +53,7 @@ class SimulatedHost(ClusterModel):
         self.due: list[tuple[float, Callable[[], None]]] = []
         self.elections: list[Election] = []
         self.rounds: list[DrillRound] = []
+        self.waits: list[str] = []
         self.outages_so_far: list[Outage] = []
         self.stop = False
         self.verification: Verification | None = Verification(acknowledged=100, checked=100)
@@ -104,6 +105,9 @@ class SimulatedHost(ClusterModel):
 
     async def stall_since(self, began: float, *, wait: bool) -> None:
         """The simulation has no users."""
+
+    def round_waits(self, why: str) -> None:
+        self.waits.append(why)
 
     def round_ended(self, round_: DrillRound) -> None:
         self.rounds.append(round_)
