@@ -80,7 +80,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
     if fault == POWER_CUT:
         return preview_power_cut(injector, kind)
     targets = restart_order(injector) if fault == ROLLING_RESTART else [view.leader]
-    plans = [injector.preview(kind, node) for node in targets]
+    plans = [injector.preview(kind, node, is_round=True) for node in targets]
     lines: list[str] = []
     for plan in plans:
         lines += plan.commands

@@ -99,8 +99,11 @@ class FaultInjector:
     def active_faults(self) -> tuple[Fault, ...]:
         return tuple(cycle.fault for cycle in self.log.awaiting_undo())
 
-    def preview(self, kind: FaultKind, node: str, peer: str = "", *, by_key: bool = False) -> FaultPlan:
-        """``by_key``: the user asks for just this one in the dashboard, and will confirm it if the plan says so."""
+    def preview(
+        self, kind: FaultKind, node: str, peer: str = "", *, by_key: bool = False, is_round: bool = False
+    ) -> FaultPlan:
+        """``by_key``: the user asks for just this one in the dashboard, and will confirm it if the plan says so.
+        ``is_round``: it is a drill's, which waits instead of costing the quorum."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer, by_key=by_key)
@@ -110,7 +113,8 @@ class FaultInjector:
             target = self._control_for(kind).describe(node, kind, peer)
             signalled = self.nodes_without_command(kind) if by_key else None
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
-            warnings = [f"{effect} until a node is back: {risk}."] if risk else []
+            consequence = "The first round has to wait" if is_round else f"{effect} until a node is back"
+            warnings = [f"{consequence}: {risk}."] if risk else []
             warnings += filter(None, [self.check_signal(kind, node)])
             undo_line, undo_warning = self._describe_undo(UNDONE_BY[kind], node, peer, signalled)
             warnings += filter(None, [undo_warning])

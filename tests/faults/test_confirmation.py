@@ -6,6 +6,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.running.fault_plan import check_faults
 from confman_tui.settings import resolve
 from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.simulation.host import SimulatedHost
 from tests.support.simulation.model import NODES
 
@@ -38,6 +39,15 @@ async def test_an_undo_that_is_impossible_is_named():
     kill, restart = preview_drill(await injector_with(FaultInjectionMethods(signals=True)), "kill", 1).commands
     assert kill.startswith("kill :6100 with SIGKILL (")
     assert restart == "# no restart: no --restart-cmd says how to start a node again"
+
+
+async def test_a_drill_that_would_cost_the_quorum_says_that_it_waits_and_a_single_fault_that_writes_stop():
+    host = SimulatedHost()
+    host.down[NODES[2]] = FaultKind.KILL
+    await host.sleep(1.0)
+    injector = host.tracker.injector
+    assert preview_drill(injector, "kill", 1).warning.startswith("The first round has to wait: only 1 of 3 voters")
+    assert injector.preview(FaultKind.KILL, NODES[0]).warning.startswith("No write will succeed")
 
 
 def test_without_a_leader_there_is_nothing_to_confirm():
