@@ -68,11 +68,11 @@ async def test_a_member_that_catches_up_says_so_and_is_not_counted(tmp_path):
         last = replace(last, evidence=replace(last.evidence, progresses=None, catching_up=True))
         await board.emit(replace(latest, health=assess(board.clock.now, [*others, last], has_leader=True)))
         await board.drawn()
-        assert "healthy, tolerates 0 more failures" in board.lines()[0]
+        assert "▲ n3 catching up, tolerates 0 more failures" in board.lines()[0]
         assert "catching up" in board.text()
         await board.press("m")
         await board.drawn()
-        assert "2 of 3 voters up, 1 catching up" in board.text()
+        assert "n3 catching up: 2 of 3 voters up" in board.text()
 
 
 @pytest.mark.heavy
