@@ -44,6 +44,12 @@ _TIME = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d[.,]\d+(?:Z|[
 _WHOLE_SECOND = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d(?:Z|[+-]\d\d:?\d\d)?)(?![.,]\d)")
 _JSON_TIME_KEY = re.compile(r'[{,] ?"(?:@timestamp|timestamp|ts|time)": ?')
 _EPOCH_SECONDS = re.compile(r"\d{10}\.\d+")
+_LEADING_TIME = re.compile(
+    r'^(\s*(?:\[|raft|[IWEF]|(?:level=\w+ )?(?:time|ts|t)="?|[A-Z]{4} *\[)?)'
+    r"(?:(?:[A-Z][a-z]{2} +\d+|[\d/-]*)[T ]?\d\d:\d\d:\d\d[\d.,]*|\d\d?:\d\d[AP]M|(?<=[A-Z]\[)\d+)"
+)
+"""The time in ``[2026-12-31T03:47:42.708Z INF]``, ``raft2026/12/31 07:22:45``, ``time="…"`` or ``ERRO[0012]``."""
+_JSON_TIME = re.compile(r'"[^"]*"|[\d.]+')
 _RECORDED_AT = r"\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-]\d\d:?\d\d)"
 _COLLECTOR_PREFIX = re.compile(
     r"(?:(?!(?:debug|info|warn|warning|error) )[a-z][\w.-]{0,199} +\| "  # Docker Compose
@@ -98,6 +104,13 @@ def whole_second_of(line: str) -> float | None:
     """Like `time_of`, for a line whose time has no fraction of a second."""
     start = _start_of_time(line)
     return _epoch_seconds(_WHOLE_SECOND.search(line, start, start + _PREFIX_CHARS))
+
+
+def without_time(line: str) -> str:
+    """Remove the time at which a line was logged. A time that its message mentions stays."""
+    if start := _start_of_time(line):
+        return line[:start] + _JSON_TIME.sub("", line[start:], count=1)
+    return _LEADING_TIME.sub(r"\1", line)
 
 
 def _start_of_time(line: str) -> int:

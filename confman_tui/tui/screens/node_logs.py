@@ -17,19 +17,22 @@ from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.node_log import LogLevel
 from confman_tui.core.text import numbers
-from confman_tui.core.text.log_lines import level_of, message_of
+from confman_tui.core.text.log_lines import level_of
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
+from confman_tui.tui.state.log_rows import LogRow, folded_rows, unfolded_rows
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import clean, fit, wrap
+from confman_tui.tui.text import clean, wrap
 from confman_tui.tui.widgets.lines import Lines
+from confman_tui.tui.widgets.log_row_text import row_text
 from confman_tui.tui.widgets.search_field import SearchField
 
 REDRAW_INTERVAL_S = 0.25
 _FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
-"""Each filter's name, and the lowest `NodeLogLine.rank` that it shows."""
+"""Each filter's name, and the lowest `NodeLogLine.rank` that it shows. The first shows the log as it is, with stack
+frames and each repeat."""
 _MAX_CHOSEN_ROWS = 3
 _MAX_NOTE_ROWS = 3
 _SAME_LINE_S = 1.0
@@ -41,11 +44,11 @@ class _LogLines(Lines):
 
     def __init__(self) -> None:
         super().__init__(id="node-logs")
-        self.lines: Sequence[NodeLogLine] = ()
+        self.rows: Sequence[LogRow] = ()
         self.chosen: int | None = None
-        """An index in ``lines``; None shows the latest lines."""
+        """An index in ``rows``; None shows the latest rows."""
         self.names = NO_NAMES
-        self.visible_lines: Sequence[NodeLogLine] = ()
+        self.visible_rows: Sequence[LogRow] = ()
         self.first_visible = 0
         self.why_missing = ""
         """Why some nodes' lines are not here."""
@@ -57,32 +60,38 @@ class _LogLines(Lines):
         return [*shown, *[Content("")] * (height - len(note) - len(shown)), *note] if note else shown
 
     def _log_rows(self, width: int, height: int, theme: ThemeStyles) -> list[Content]:
-        if not self.lines:
-            self.visible_lines = ()
+        if not self.rows:
+            self.visible_rows = ()
             return [Content.assemble(("no such lines yet", theme.dim))]
-        chosen_text = "" if self.chosen is None else self.lines[self.chosen].text_with_repeats
+        chosen_text = "" if self.chosen is None else _whole_text(self.rows[self.chosen])
         whole = clean(chosen_text, width * _MAX_CHOSEN_ROWS)
         full_text = [Content.assemble((whole[at : at + width], theme.dim)) for at in range(0, len(whole), width)]
-        rows = max(1, height - (0 if self.chosen is None else _MAX_CHOSEN_ROWS))
-        end = len(self.lines) if self.chosen is None else min(len(self.lines), max(rows, self.chosen + rows // 2 + 1))
-        first = max(0, end - rows)
+        room = max(1, height - (0 if self.chosen is None else _MAX_CHOSEN_ROWS))
+        end = len(self.rows) if self.chosen is None else min(len(self.rows), max(room, self.chosen + room // 2 + 1))
+        first = max(0, end - room)
         self.first_visible = first
-        self.visible_lines = self.lines[first:end]
-        shown = [self._row(line, at == self.chosen, width, theme) for at, line in enumerate(self.visible_lines, first)]
-        return [*shown, *[Content("")] * (rows - len(shown)), *full_text]
+        self.visible_rows = self.rows[first:end]
+        shown = [self._row(row, at == self.chosen, width, theme) for at, row in enumerate(self.visible_rows, first)]
+        return [*shown, *[Content("")] * (room - len(shown)), *full_text]
 
-    def _row(self, line: NodeLogLine, chosen: bool, width: int, theme: ThemeStyles) -> Content:
+    def _row(self, row: LogRow, chosen: bool, width: int, theme: ThemeStyles) -> Content:
+        line = row.line
         by_level = {LogLevel.DEBUG: theme.dim, LogLevel.INFO: theme.text, LogLevel.WARNING: theme.warn}
         style = by_level.get(line.level, theme.alarm)
         start = f"{'›' if chosen else ' '}{numbers.time_of_day(line.at, 2)} {self.names(line.node)} "
-        text = f"{mark_glyph(line) if line.marked else ' '} {line.level.name.lower():<7} "
+        mark = f"{mark_glyph(line) if line.marked else ' '} "
+        text = mark + row_text(row, width - cell_len(start + mark))
+        until = f"  {row.until_text}" if row.count_text else ""
         return Content.assemble(
             (start, f"bold {theme.accent}" if chosen else theme.dim),
-            (
-                text + fit(clean(message_of(line.text), width), width - cell_len(start + text)),
-                f"bold {style}" if chosen or line.marked else style,
-            ),
+            (text, f"bold {style}" if chosen or line.marked else style),
+            (until if cell_len(start + text + until) <= width else "", theme.dim),
         )
+
+
+def _whole_text(row: LogRow) -> str:
+    """Return the line as it was logged. Its repeats come first, since the end of a long line may be cut."""
+    return f"[{row.repeats_text}] {row.line.text}" if row.repeats_text else row.line.text
 
 
 class NodeLogsDialog(Dialog[None]):
@@ -126,6 +135,7 @@ class NodeLogsDialog(Dialog[None]):
         self._node = node
         self._search = SearchField(opened=searching)
         self._matches_at_lower_levels = 0
+        self._kept_apart: NodeLogLine | None = None
         self._listed: object = None
         self._followed_moment: float | None = None
         self._chosen_line: NodeLogLine | None = None
@@ -151,41 +161,63 @@ class NodeLogsDialog(Dialog[None]):
         relisted = self._listed != wanted
         if relisted:
             self._listed = wanted
-            pane.lines = self._filtered_lines()
+            pane.rows = self._filtered_rows()
             pane.names = state.names
         if moment != self._followed_moment or (moment is not None and self._chosen_line is None):
             self._followed_moment = moment
             self._choose(None if moment is None else self._index_at(moment))
         elif relisted and (line := self._chosen_line) is not None:
-            last = self._index_at(line.at)
-            self._choose(
-                next((at for at in range(min(last, len(pane.lines) - 1), -1, -1) if pane.lines[at] is line), last)
-            )
+            self._pane.chosen = self._index_of(line)
         elif not relisted:
             return
         self._draw()
 
+    def _filtered_rows(self) -> list[LogRow]:
+        lines = self._filtered_lines()
+        matches = self._search.matches if self._search.value else None
+        if self._filter > 0:
+            has_gaps = self._state().node_log.dropped > 0
+            return folded_rows(lines, matches, kept_apart=self._kept_apart, has_gaps=has_gaps)
+        return unfolded_rows([line for line in lines if matches is None or matches(line.text)])
+
     def _filtered_lines(self) -> list[NodeLogLine]:
+        """Return the lines of the chosen node and level, and count what the search would find at lower levels."""
         lowest_rank = _FILTERS[self._filter][1]
         lines = self._state().node_log.lines(0 if self._search.value else lowest_rank)
         if self._node is not None:
             lines = [line for line in lines if line.node == self._node]
-        self._matches_at_lower_levels = 0
         if not self._search.value:
             return lines
-        matches = [line for line in lines if self._search.matches(line.text)]
-        shown = [line for line in matches if line.rank >= lowest_rank]
-        self._matches_at_lower_levels = len(matches) - len(shown)
-        return shown
+        lower_lines = (line for line in lines if line.rank < lowest_rank)
+        self._matches_at_lower_levels = sum(self._search.matches(line.text) for line in lower_lines)
+        return [line for line in lines if line.rank >= lowest_rank]
 
     def _index_at(self, moment: float) -> int:
-        """Return the index of the last line up to this time, or 0."""
-        return max(0, bisect_right(self._pane.lines, moment, key=lambda line: line.at) - 1)
+        """Return the index of the last row that begins up to this time, or 0."""
+        return max(0, bisect_right(self._pane.rows, moment, key=lambda row: row.line.at) - 1)
+
+    def _index_of(self, line: NodeLogLine) -> int | None:
+        """Return the index of the row that has the line, perhaps as a repeat. For a hidden stack frame, that is the row
+        of its message, and for another line that is not listed, the row at its time."""
+        rows = self._pane.rows
+        if not rows:
+            return None
+        last = self._index_at(line.at)
+        of_same_message = None
+        for index in range(last, -1, -1):
+            row = rows[index]
+            if row.line.node != line.node or row.lines[-1].at < line.at:
+                continue
+            if line in row.lines:
+                return index
+            if any(other.at == line.at for other in row.lines):
+                of_same_message = index
+        return last if of_same_message is None else of_same_message
 
     def _choose(self, index: int | None) -> None:
-        lines = self._pane.lines
-        self._pane.chosen = index if index is not None and index < len(lines) else None
-        self._chosen_line = None if self._pane.chosen is None else lines[self._pane.chosen]
+        rows = self._pane.rows
+        self._pane.chosen = index if index is not None and index < len(rows) else None
+        self._chosen_line = None if self._pane.chosen is None else rows[self._pane.chosen].line
 
     def _draw(self) -> None:
         title = Content(self._title())
@@ -204,7 +236,8 @@ class NodeLogsDialog(Dialog[None]):
     def _search_text(self) -> str:
         if not self._search.value:
             return ""
-        text = f"{self._search.title_text}: {numbers.counted(len(self._pane.lines), 'line', grouped=False)}"
+        found = sum(len(row.lines) for row in self._pane.rows)
+        text = f"{self._search.title_text}: {numbers.counted(found, 'line', grouped=False)}"
         if self._matches_at_lower_levels:
             text += f", {self._matches_at_lower_levels:,} more at lower levels"
         return text
@@ -233,7 +266,7 @@ class NodeLogsDialog(Dialog[None]):
 
     def on_click(self, event: Click) -> None:
         row = event.screen_y - self._pane.content_region.y
-        if 0 <= row < len(self._pane.visible_lines):
+        if 0 <= row < len(self._pane.visible_rows):
             self._choose(self._pane.first_visible + row)
             self._draw()
 
@@ -248,7 +281,7 @@ class NodeLogsDialog(Dialog[None]):
         self.follow()
 
     def action_scroll(self, lines: int) -> None:
-        count = len(self._pane.lines)
+        count = len(self._pane.rows)
         chosen = self._pane.chosen
         index = max(0, (count if chosen is None else chosen) + lines)
         self._choose(index if self._followed_moment is None else min(index, max(0, count - 1)))
@@ -259,10 +292,10 @@ class NodeLogsDialog(Dialog[None]):
         self.follow()
 
     def action_copy_text(self) -> None:
-        lines = self._pane.visible_lines
+        rows = self._pane.visible_rows
         names = self._pane.names
-        text = "\n".join(f"{names(line.node)} {line.text_with_repeats}" for line in lines)
-        cast(DialogHost, self.app).copy(text, "1 line" if len(lines) == 1 else f"{len(lines)} lines")
+        text = "\n".join(f"{names(row.line.node)} {_whole_text(row)}" for row in rows)
+        cast(DialogHost, self.app).copy(text, "1 line" if len(rows) == 1 else f"{len(rows)} lines")
 
 
 class EventLineDialog(NodeLogsDialog):
@@ -300,13 +333,14 @@ class EventLineDialog(NodeLogsDialog):
         if self.line is self._stand_in and (logged := self._logged_line()) is not None:
             self.line = logged
             self._chosen_line = logged
+        self._kept_apart = self.line
         lines = super()._filtered_lines()
         is_narrowed = bool(self._search.value) or self._node is not None
-        if not is_narrowed and not any(line is self.line for line in lines):
+        if not is_narrowed and self.line not in lines:
             insort(lines, self.line, key=lambda line: line.at)
         return lines
 
     def _title(self) -> str:
-        if self.line is self._stand_in and self.line in self._pane.lines:
+        if self.line is self._stand_in and any(row.line is self.line for row in self._pane.rows):
             return "node logs · this line was kept with its event; others may be missing"
         return super()._title()

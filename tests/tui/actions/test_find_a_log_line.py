@@ -1,5 +1,7 @@
 """Searching the nodes' logs and the events."""
 
+import re
+
 import pytest
 
 from confman_tui.cluster.node_logs import NodeLogLine
@@ -45,6 +47,35 @@ async def test_a_search_finds_a_line_and_escape_shows_it_among_its_neighbours(tm
         assert "of the first" in next(row for row in board.lines() if "│›" in row)
         await board.press("escape")
         assert board.at_home()
+
+
+def refusal(second):
+    texts = ("member 2 is unavailable", "System.Net.SocketException: refused", "   at System.Net.Socket.ConnectAsync()")
+    return [line(second, 0, text, LogLevel.WARNING) for text in texts]
+
+
+async def test_repeats_are_counted_as_they_come_and_frames_are_shown_by_a_search_or_with_debug_lines(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await board.emit(logged(*refusal(0.1), *refusal(0.2), line(0.25, 1, "opened the store")))
+        await board.press("L")
+        await board.emit(logged(*refusal(0.3)))
+        board.app.screen.follow()
+        await board.drawn()
+        assert "warning ×3 member 2 is unavailable  until " in board.text()
+        assert board.text().count("  SocketException: refused") == 1
+        assert "ConnectAsync" not in board.text()
+        await board.press("c")
+        assert re.match(r":6100 \[3 times until [\d:.]+\] member 2 is unavailable\n", board.app.clipboard)
+
+        await board.press("slash", *"connecta", "enter", "up")
+        assert "/connecta: 3 lines" in board.text()
+        assert "×3 at System.Net.Socket.ConnectAsync()" in board.text()
+        await board.press("escape")
+        assert "×3 member 2" in next(row for row in board.lines() if "│›" in row)
+
+        await board.press("l", "l", "l")
+        assert "ConnectAsync" in board.text()
+        assert "×3" not in board.text()
 
 
 async def test_the_mouse_opens_filters_and_closes_the_logs(tmp_path):
