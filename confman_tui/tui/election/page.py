@@ -13,13 +13,13 @@ from dataclasses import dataclass
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.core.text.log_lines import message_of
 from confman_tui.elections.events import ElectionEventKind
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.lanes import LaneDrawing, mark_style, short_name
 from confman_tui.tui.election.load_graphs import MIN_GRAPH_LINES, ElectionLoad, LoadGraphs
-from confman_tui.tui.text import GAP, MAX_CHARACTERS, clean, fit, pad, wrap
+from confman_tui.tui.text import GAP, MAX_CHARACTERS, clean, pad, wrap
+from confman_tui.tui.widgets.log_row_text import short_message
 
 _FEWEST_LIST_ROWS = 2
 _FEW_LIST_ROWS = 5
@@ -177,7 +177,7 @@ def event_lines(picture: ElectionPicture, width: int, theme: ThemeStyles) -> lis
         first, *others = wrap(clean(row.text), text_width, MAX_CHARACTERS)
         source = pad(row.source, source_width)
         if row.line and log_line_width >= _MIN_LOG_LINE_WIDTH:
-            source += GAP + fit(clean(message_of(row.line)), log_line_width)
+            source += GAP + short_message(row.line, log_line_width)
         content = Content.assemble(
             (row.time.rjust(time_width) + GAP, theme.dim),
             (pad(short_name(row.node), name_width), style),

@@ -12,7 +12,6 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.core.node_log import LogLevel
 from confman_tui.core.text import numbers
-from confman_tui.core.text.log_lines import message_of
 from confman_tui.measurement.failure_causes import CAUSE_TEXT
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES
 from confman_tui.results.timeline.incident_text import fault_text
@@ -22,9 +21,12 @@ from confman_tui.tui.nodes.grid import MIN_NAME_WIDTH, grid_lines
 from confman_tui.tui.nodes.grid_values import NodeValues
 from confman_tui.tui.nodes.snapshots import snapshots_text
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.log_rows import folded_rows, last_rows
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import clean, fit, pad, wrap
+from confman_tui.tui.time_series.nodes import MAX_LAST_LINES
 from confman_tui.tui.widgets import card_parts
+from confman_tui.tui.widgets.log_row_text import row_text
 from confman_tui.tui.widgets.node_load import current_sample
 
 _LABEL_WIDTH = MIN_NAME_WIDTH + 1
@@ -205,12 +207,15 @@ class NodePage:
 
     def _log_lines(self, rows: int) -> Iterator[Content]:
         theme = self._theme
-        lines = self._frame.history.inside_nodes.last_lines(self._node)[-rows:]
-        if not lines:
+        lines = self._frame.history.inside_nodes.last_lines(self._node)
+        has_gaps = self._state.node_log.dropped > 0
+        log_rows = folded_rows(lines, lacks_start=len(lines) == MAX_LAST_LINES, has_gaps=has_gaps)
+        if not log_rows:
             yield from self._note(self._state.why_no_log(self._node) or self._nothing_yet())
-        for line in lines:
+        for row in last_rows(log_rows, rows):
+            line = row.line
             start = f"{numbers.time_of_day(line.at, 0)} "
-            text = f"{line.level.name.lower()} {clean(message_of(line.text), self._width)}"
+            text = row_text(row, self._width - len(start))
             style = {LogLevel.INFO: theme.text, LogLevel.WARNING: theme.warn}.get(line.level, theme.alarm)
             yield Content.assemble((start, theme.dim), (text, style)).truncate(self._width, ellipsis=True)
 

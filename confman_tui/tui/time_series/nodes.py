@@ -20,7 +20,7 @@ from confman_tui.tui.time_series.snapshots import SnapshotStore
 MAX_READINGS = 4000
 """A little more than an hour."""
 MAX_MARKS = 5000
-MAX_LAST_LINES = 40
+MAX_LAST_LINES = 2000
 _MAX_READING_GAP_S = 35.0
 """A reading stands for the time since the one before, up to this long; a watch's recording has one every 30 s."""
 _MAX_CPU_GAP_S = 0.5
@@ -93,7 +93,7 @@ class NodeStore:
     def add_lines(self, lines: Sequence[NodeLogLine]) -> None:
         self._marks.extend(line for line in lines if line.marked)
         for line in lines:
-            if line.level > LogLevel.DEBUG and not line.continues:
+            if line.level > LogLevel.DEBUG:
                 self._last_lines.setdefault(line.node, deque(maxlen=MAX_LAST_LINES)).append(line)
 
     def add_requests(self, sample: SecondSample, nodes: Iterable[str]) -> None:
@@ -109,7 +109,7 @@ class NodeStore:
         ]
 
     def last_lines(self, node: str) -> list[NodeLogLine]:
-        """Return the first lines of the node's latest messages, without debug messages."""
+        """Return the node's latest lines, without debug lines."""
         return list(self._last_lines.get(node, ()))
 
     def usage(self, node: str, start: float, end: float) -> Iterator[tuple[float, float, NodeUsage]]:
