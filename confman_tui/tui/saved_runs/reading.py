@@ -11,6 +11,7 @@ from confman_tui.commands.compared_suites import (
     ComparedSuites,
     NoComparableRunError,
     compare_suites,
+    compare_with_previous_suite,
     obstacle_text,
     suite_and_candidates,
 )
@@ -99,6 +100,16 @@ def load_suite_comparison(store: RunStore, old: Sequence[StoredRun], new: Sequen
     before = [repeat for run in old for repeat in _with_repeats(store, run, new[0])]
     after = [repeat for run in new for repeat in _with_repeats(store, run, old[0])]
     return compare_suites(before, after)
+
+
+def load_comparison_with_previous(
+    store: RunStore, run_id: str, *, with_its_suite: bool
+) -> ComparedRuns | ComparedSuites:
+    """Compare a run, or the suite that it is in, with the previous one. Raises `UsageError`."""
+    run = store.find(run_id)
+    if with_its_suite and run.manifest.suite:
+        return compare_with_previous_suite(store, run.manifest.suite)
+    return load_comparison(store, previous_comparable_run(store, run), run)
 
 
 def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:

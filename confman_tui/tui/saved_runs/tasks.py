@@ -15,7 +15,7 @@ from textual.notifications import SeverityLevel
 from textual.widget import Widget
 from textual.widgets import Static
 
-from confman_tui.commands.compared_suites import ComparedSuites, NoComparableRunError, compare_with_previous_suite
+from confman_tui.commands.compared_suites import ComparedSuites, NoComparableRunError
 from confman_tui.commands.run_listing import page_of_suite
 from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
@@ -108,16 +108,13 @@ class SavedRunTasks:
 
     def compare_with_previous(self, run_id: str, *, with_its_suite: bool = False) -> None:
         def load() -> reading.ComparedRuns | ComparedSuites:
-            run = self.store.find(run_id)
-            if with_its_suite and run.manifest.suite:
-                return compare_with_previous_suite(self.store, run.manifest.suite)
             try:
-                previous = reading.previous_comparable_run(self.store, run)
+                return reading.load_comparison_with_previous(self.store, run_id, with_its_suite=with_its_suite)
             except NoComparableRunError as error:
-                if with_its_suite and len(suites_among(self.store.runs())) > 1:
+                is_lone_run = not self.store.find(run_id).manifest.suite
+                if with_its_suite and is_lone_run and len(suites_among(self.store.runs())) > 1:
                     raise NoComparableRunError(f"{error} {history_key} compares the saved suites.") from error
                 raise
-            return reading.load_comparison(self.store, previous, run)
 
         history_key = cast(DialogHost, self.screen.app).shown_key("history")
         self._compare(load)
