@@ -40,6 +40,8 @@ class _PairKey(NamedTuple):
     """None unless the run is a step of a series."""
     step_number: int
     """Counts the steps of a series that are equal in the other fields, from 1."""
+    of_scenario: str = ""
+    """Empty unless two scenarios of a side have one name, as ``write-1u`` and ``write-10u`` have with 4 users."""
 
 
 _RunsByKey = dict[_PairKey, list[StoredRun]]
@@ -51,8 +53,11 @@ def compare_all(
     """Compare two sets of runs per scenario, with their repeats and steps; with ``anyway``, even if their load differs.
     Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable."""
     related_runs_of = cache(related_runs_in)
-    before = _group_by_pair_key(related_runs_of, old)
-    after = _group_by_pair_key(related_runs_of, new)
+    old_parts = _with_repeats_and_steps(related_runs_of, old)
+    new_parts = _with_repeats_and_steps(related_runs_of, new)
+    shared_names = _shared_names(old_parts) | _shared_names(new_parts)
+    before = _group_by_pair_key(old_parts, shared_names)
+    after = _group_by_pair_key(new_parts, shared_names)
     saved: list[Manifest] = []
     for folder in {run.folder.parent for run in (*old, *new)}:
         saved += related_runs_of(folder).runs
@@ -69,7 +74,8 @@ def compare_all(
             continue
         try:
             comparison = compare_runs(before[key], after[key], anyway=anyway, saved=saved)
-            comparisons.append(replace(comparison, step=_step_text(after[key][0])))
+            step = f"({key.of_scenario})" if key.of_scenario else _step_text(after[key][0])
+            comparisons.append(replace(comparison, step=step))
         except UsageError as error:
             refusals[key] = error
     if refusals and len(refusals) == len(before) == len(after):
@@ -106,6 +112,8 @@ def _step_text(run: StoredRun) -> str:
 
 def _key_text(key: _PairKey) -> str:
     text = key.scenario or key.kind
+    if key.of_scenario:
+        text += f" ({key.of_scenario})"
     if key.payload_bytes is not None:
         text += f" with {key.payload_bytes:,} bytes"
     if key.step_number > 1:
@@ -113,8 +121,14 @@ def _key_text(key: _PairKey) -> str:
     return text
 
 
-def _group_by_pair_key(related_runs_of: Callable[[Path], RelatedRuns], runs: Sequence[StoredRun]) -> _RunsByKey:
-    expanded = _with_repeats_and_steps(related_runs_of, runs)
+def _shared_names(runs: Sequence[StoredRun]) -> set[str]:
+    """Return the names under which more than one scenario has run, apart from the steps of a series."""
+    named = [run.manifest for run in runs if run.manifest.of_scenario and not run.manifest.parent]
+    scenarios_by_name = Counter(name for name, _ in {(run.scenario, run.of_scenario) for run in named})
+    return {name for name, scenarios in scenarios_by_name.items() if scenarios > 1}
+
+
+def _group_by_pair_key(expanded: Sequence[StoredRun], shared_names: set[str]) -> _RunsByKey:
     runs_by_key: _RunsByKey = {}
     # The steps of a sweep have the same name and differ in their key count, so they are told apart by their order.
     steps_so_far: Counter[tuple[str, str, int | None]] = Counter()
@@ -127,7 +141,8 @@ def _group_by_pair_key(related_runs_of: Callable[[Path], RelatedRuns], runs: Seq
                 steps_so_far[alike] += 1
             key = _PairKey(kind, manifest.scenario, manifest.payload_bytes, step_number=max(1, steps_so_far[alike]))
         else:
-            key = _PairKey(kind, manifest.scenario, payload_bytes=None, step_number=1)
+            of_scenario = manifest.of_scenario if manifest.scenario in shared_names else ""
+            key = _PairKey(kind, manifest.scenario, payload_bytes=None, step_number=1, of_scenario=of_scenario)
         runs_by_key.setdefault(key, []).append(run)
     return runs_by_key
 
