@@ -20,6 +20,7 @@ from confman_tui.core.text.numbers import milliseconds
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.tables.terminal import PLAIN
+from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.model import ComparisonVerdict
 from confman_tui.results.manifest import ManifestMetrics
 from confman_tui.results.suites import suites_among
@@ -31,7 +32,7 @@ from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.listing import RunMarker
 from confman_tui.tui.saved_runs.reading import list_runs
-from confman_tui.tui.widgets.row_fields import beyond_noise, both_key_counts_text, throughput_change_of
+from confman_tui.tui.saved_runs.row_marks import find_marks
 from tests.support.lying_servers import WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.light import FEW_KEYS
@@ -81,7 +82,7 @@ async def test_each_suite_starts_from_the_seeded_data_which_its_scenarios_share(
         assert [result.name for result in suite] == list(ALL)
         assert FEW_KEYS == keys[0] < keys[1] < keys[2] == keys[3] == keys[4]
     assert changes_are_from(second, first), "and not from the single runs between them"
-    assert all(throughput_change_of(result) is not None for result in second)
+    assert all(shown_comparison(result) is not None for result in second)
     newer, older = suites_among(store.runs())
     assert [run.id for run in older.runs] == [result.run_id for result in first]
     assert [run.id for run in newer.runs] == [result.run_id for result in second]
@@ -94,7 +95,7 @@ async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
         first = await request_scenarios(*opened, ALL)
         second = await request_scenarios(*opened, ALL)
     assert second[0].entries_before > first[-1].entries_before
-    assert not any(map(throughput_change_of, second))
+    assert not any(map(shown_comparison, second))
     with pytest.raises(
         NoComparableRunError, match=rf"keys at start: {FEW_KEYS} against \d+: start both from the seeded data"
     ):
@@ -170,15 +171,29 @@ async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no
             runner.run_or_queue_scenarios(ALL)
             await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == 5 * repeat and not runner.busy)
     after = {result.name: result for result in session.result.scenarios}
-    assert throughput_change_of(after["write-10u"]).change == pytest.approx(-0.4, abs=0.05)
-    assert not both_key_counts_text(after["write-1u"])
+    changes = {change.measure: change.change for change in shown_comparison(after["write-10u"]).changes}
+    assert changes["rps"] == pytest.approx(-0.4, abs=0.05)
+    assert differing_key_counts(after["write-1u"]) is None
+    marks = find_marks(store, [result.run_id for result in after.values()], lambda: True)
     compared = {one.name: one for one in compare_with_previous_suite(store, latest_suite(store).id).comparisons}
     assert list(compared) == list(ALL)
     for name in ("read-1u", "read-10u"):
         result = after[name]
-        assert both_key_counts_text(result) == f"{result.comparison.entries_before}→{result.entries_before}"
-        assert not beyond_noise(throughput_change_of(result))
+        assert shown_comparison(result) is not None
+        assert differing_key_counts(result) == (result.comparison.entries_before, result.entries_before)
+        assert result.run_id not in marks
         assert {metric.verdict for metric in compared[name].metrics} == {ComparisonVerdict.KEYS_DIFFER}
+
+
+async def test_two_scenarios_with_one_name_are_each_compared_with_their_own_earlier_run(store):
+    flags = "--users 4 --duration 1"
+    async with SimulatedCluster() as cluster, open_session(flags, cluster, interactive=True) as opened:
+        for _ in range(2):
+            await request_scenarios(*opened, ALL)
+    compared = compare_with_previous_suite(store, latest_suite(store).id)
+    assert not compared.problems
+    assert [one.title for one in compared.comparisons[:2]] == ["write-4u (write-1u)", "write-4u (write-10u)"]
+    assert [(one.name, one.old.runs, one.new.runs) for one in compared.comparisons[:2]] == [("write-4u", 1, 1)] * 2
 
 
 async def test_the_commands_take_a_suite_as_a_whole(store, capsys):

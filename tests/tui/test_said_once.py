@@ -85,7 +85,9 @@ async def test_think_time_is_named_unless_the_users_were_stalled_for_long(tmp_pa
         await end_run(
             board, killed_run() if was_stalled else story.result("write-10u", 10, START + 46, END, requests=1600)
         )
-        assert ("think time; z finds the limit" in board.text()) is not was_stalled
+        paced = "write-1u" if was_stalled else "write-10u"
+        assert f" {paced}: paced by think time; key 6 writes without pauses" in board.text(), board.text()
+        assert ("write-10u: paced" in board.text()) is not was_stalled
 
 
 @pytest.mark.parametrize("name", ["write-10u", "a-locustfile-with-a-very-long-name-indeed"])

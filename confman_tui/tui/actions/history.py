@@ -1,4 +1,4 @@
-"""Actions that open the run history, compare, and replay a saved run in a child process on this terminal."""
+"""Actions that open the run history, compare runs and mark their rows, and replay a saved run in a child process."""
 
 from __future__ import annotations
 
@@ -14,12 +14,15 @@ from textual.app import App, SuspendNotSupported
 from confman_tui.commands.run_history import RunHistoryStore
 from confman_tui.core.child_process.start import child_environment
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.core.event_loop import in_daemon_thread
+from confman_tui.results.model import ScenarioResult
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
 from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, ReportRequested
+from confman_tui.tui.state.rows import ComparisonMark
 
 if TYPE_CHECKING:
     from confman_tui.tui.saved_runs.tasks import SavedRunTasks
@@ -28,6 +31,9 @@ _TERMINATE_TIMEOUT_S = 2.0
 
 
 class HistoryActions(BaseApp):
+    _compared_results: tuple[ScenarioResult, ...] = ()
+    """The rows' results whose marks are known, or are being looked for."""
+
     def action_history(self) -> None:
         if self.screen is not self.dashboard:
             return
@@ -36,7 +42,45 @@ class HistoryActions(BaseApp):
 
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
-        self.push_screen(HistoryScreen(RunHistoryStore(self.options.output_dir), self.renderer, host))
+        screen = HistoryScreen(RunHistoryStore(self.options.output_dir), self.renderer, host)
+        self.push_screen(screen, lambda _: self._renew_marks())
+
+    def _renew_marks(self) -> None:
+        """In the history, runs can be deleted or labelled, which changes what a row is compared with."""
+        self._compared_results = ()
+        self.update_marks()
+
+    def update_marks(self) -> None:
+        """Mark the rows on which ``C`` has a verdict, if there are new results and ``C`` could compare them now."""
+        if not self._may_compare():
+            self._compared_results = ()
+            return
+        results = tuple(row.result for row in self.state.shown_rows if row.result is not None and row.result.run_id)
+        if list(map(id, results)) != list(map(id, self._compared_results)):
+            self._compared_results = results
+            self.run_worker(self._mark_rows(results), group="marks", exclusive=True)
+
+    def _may_compare(self) -> bool:
+        state = self.state
+        has_key = "compare" in self.KEY_TABLE.by_id
+        return has_key and not (state.busy or state.pending_scenarios or state.command or self.quit_started_at)
+
+    async def _mark_rows(self, results: tuple[ScenarioResult, ...]) -> None:
+        store = RunHistoryStore(self.options.output_dir)
+
+        def is_wanted() -> bool:
+            return self._compared_results is results
+
+        def find() -> dict[str, ComparisonMark]:
+            from confman_tui.tui.saved_runs.row_marks import find_marks  # slow to import
+
+            return find_marks(store, [result.run_id for result in results], is_wanted)
+
+        marks = await in_daemon_thread(find, "saved runs")
+        if is_wanted():
+            for row in self.state.shown_rows:
+                row.mark = None if row.result is None else marks.get(row.result.run_id)
+            self.draw()
 
     def action_compare(self) -> None:
         """Compare the selected or last run with the previous one; a suite's run stands for its whole suite."""

@@ -7,12 +7,15 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from statistics import fmean
 
+import msgspec
+
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.failure_groups import FailureGroup, FailureTally
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
+from confman_tui.results.comparison.model import ComparisonVerdict
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
-from confman_tui.results.pacing import was_held_up
+from confman_tui.results.pacing import THINK_TIME, pacer_of
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
@@ -33,6 +36,16 @@ class RowStatus(StrEnum):
     RUNNING = "running"
     DONE = "done"
     STOPPED = "stopped"
+
+
+class ComparisonMark(msgspec.Struct, frozen=True):
+    """The verdict that ``C`` has on a row's run: better or worse."""
+
+    verdict: ComparisonVerdict
+    is_partial: bool
+    """Whether another metric has the opposite verdict."""
+    earlier_at: float
+    """When the run that it is compared with began, in seconds since the epoch."""
 
 
 @dataclass(slots=True)
@@ -57,6 +70,9 @@ class Row:
     recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_WINDOW_S))
     result: ScenarioResult | None = None
     verdict: Verdict | None = None
+    mark: ComparisonMark | None = None
+    pacer: str = ""
+    """What set the finished run's throughput; see `pacer_of`."""
     rate: float | None = None
     """The target requests per second of an open-loop run (its final value once ended); None for a closed loop."""
     changed_users: int | None = None
@@ -75,6 +91,7 @@ class Row:
         self.last_sample = None
         self.generator_sample = None
         self.result = self.verdict = None
+        self.mark = None
         self.requests = 0
         self.counted = 0
         self.failures_by_cause = Counter()
@@ -112,6 +129,8 @@ class Row:
         self.generator_bound = result.generator_bound
         self.thresholds = result.thresholds
         self.verdict = verdict_of(result)
+        self.mark = None
+        self.pacer = pacer_of(result)
 
     def elapsed_s(self, now: float) -> float:
         """Return the time on the running load's clock. Only the first sample tells when the load began."""
@@ -151,20 +170,15 @@ class Row:
     @property
     def is_paced_by_think_time(self) -> bool:
         """Whether the users spend most of their time in think time, and the cluster has not held them up."""
-        if self.rate is not None or self.generator_bound is not None:
+        if self.status is RowStatus.QUEUED:
             return False
         if self.result is not None:
-            users = self.result.mean_users
-            rps = self.result.outcome.rps
-            is_held_up = was_held_up(self.result)
-        elif (sample := self.last_sample) is not None:
-            users = sample.users
-            rps = sample.rps
-            is_held_up = sample.still_stalled > 0
-        else:
+            return self.pacer == THINK_TIME
+        sample = self.last_sample
+        if sample is None or self.rate is not None or self.generator_bound is not None:
             return False
-        thinking_users = rps * fmean(self.scenario.wait_s)  # Little's law
-        return thinking_users > users / 2 and not is_held_up
+        thinking_users = sample.rps * fmean(self.scenario.wait_s)  # Little's law
+        return thinking_users > sample.users / 2 and not sample.still_stalled
 
     @property
     def failure_groups(self) -> tuple[FailureGroup, ...]:
@@ -188,6 +202,8 @@ def row_of_result(result: ScenarioResult) -> Row:
 def workload_row(started: ScenarioStarted, key: str) -> Row:
     """Return a row with hotkey ``key`` for a started workload: a preset or, in a replay, a workload file."""
     named = scenario_from_workload(
-        replace(DRILL_SCENARIO.workload, name=clean(started.name, 40)), started.users, started.duration_s or 0.0
+        replace(DRILL_SCENARIO.workload, name=clean(started.name, 40), think_s=(0.0, 0.0)),  # it is not recorded
+        started.users,
+        started.duration_s or 0.0,
     )
     return Row(replace(next((preset for preset in PRESETS if preset.name == started.name), named), key=key))

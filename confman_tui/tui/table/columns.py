@@ -30,28 +30,25 @@ COLUMNS = (
     ScenarioColumn("scenario", width=18, rank=0, left_aligned=True),
     ScenarioColumn("users", width=5, rank=7),
     ScenarioColumn("time", width=11, rank=1, left_aligned=True),
-    ScenarioColumn("keys", width=7, rank=8),
     ScenarioColumn("req/s", width=7, rank=0),
     ScenarioColumn("p50", width=6, rank=4),
     ScenarioColumn("p95", width=6, rank=6),
-    ScenarioColumn("p99", width=6, rank=2),
+    ScenarioColumn("p99", width=6, rank=1),
     ScenarioColumn("p99.9", width=6, rank=10),
     ScenarioColumn("max", width=6, rank=5),
     ScenarioColumn("requests", width=8, rank=9),
-    ScenarioColumn("failed", width=7, rank=3),
+    ScenarioColumn("failed", width=7, rank=2),
     ScenarioColumn("lost", width=4, rank=11),
 )
 OPEN_LOOP_COLUMNS = {
-    "keys": ScenarioColumn("rate", width=7, rank=2),
+    "time": ScenarioColumn("rate", width=7, rank=2),
     "p99": ScenarioColumn("uncorrected", width=11, rank=3),
 }
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
-CHANGE_COLUMN = {"req/s": ScenarioColumn("change", width=8, rank=3)}
-"""The column of the throughput change since an earlier run, by the title of the column that it follows."""
-_RANKS_WITH_CHANGE = {"p50": 2, "p99": 4}
-"""With the column of the change, these two swap their ranks, so that p99 is dropped to make room and p50 stays."""
-_RANK_OF_NOTABLE_COLUMN = 2
-"""Of the users or the keys, when they show something that the reader would not expect."""
+MARK_COLUMN = ScenarioColumn("compared", width=8, rank=3, left_aligned=True)
+"""The last column, while the comparison with an earlier run has a verdict on any row."""
+_RANK_OF_CHANGED_USERS = 2
+_RANK_OF_TIME_WITHOUT_PROGRESS = 5
 HOTKEY_COLUMN_WIDTH = 3
 RUNNING_MARKER = "▸ "
 CURSOR = "›"
@@ -63,53 +60,42 @@ def columns_for(
     width: int,
     *,
     open_loop: bool = False,
-    with_change: bool = False,
     names: Iterable[str] = (),
     changed_users: Iterable[str] = (),
-    key_counts: Iterable[str] = (),
+    marks: Iterable[str] = (),
+    is_idle: bool = False,
 ) -> tuple[ScenarioColumn, ...]:
     """Return the columns of the scenarios' table that fit in ``width`` cells.
 
-    ``open_loop`` adds `OPEN_LOOP_COLUMNS`, and ``with_change`` adds `CHANGE_COLUMN`. The other arguments are texts that
-    their columns are widened for:
+    ``open_loop`` adds `OPEN_LOOP_COLUMNS`. The other arguments are texts that their columns are widened for:
 
     - ``names``: the scenarios' names, which are never cut.
     - ``changed_users``: the users of runs that no longer have the number in their names.
-    - ``key_counts``: texts such as ``902→541``, for a run that is compared with one on another number of keys.
+    - ``marks``: texts such as ``✗ worse``, which add `MARK_COLUMN`.
+
+    While the session ``is_idle``, the time shows no progress, so it is dropped before p50 to make room for marks.
     """
-    name_column, users_column, time_column, keys_column, *metric_columns = COLUMNS
-    key_count_widths = [cell_len(text) for text in key_counts]
-    keys_column = _notable_if_any(keys_column, key_count_widths)
-    users_column = _notable_if_any(users_column, [len(text) for text in changed_users])
-    if with_change:
-        metric_columns = [_with_rank_for_change(column) for column in metric_columns]
+    name_column, users_column, time_column, *other_columns = COLUMNS
+    if user_widths := [len(text) for text in changed_users]:
+        users_column = replace(users_column, width=max(users_column.width, *user_widths), rank=_RANK_OF_CHANGED_USERS)
+    mark_widths = [cell_len(text) for text in marks]
+    if mark_widths:
+        other_columns.append(replace(MARK_COLUMN, width=max(MARK_COLUMN.width, *mark_widths)))
+    if mark_widths and is_idle:
+        time_column = replace(time_column, rank=_RANK_OF_TIME_WITHOUT_PROGRESS)
 
     # The names normally get more room than they need. They give that up for additional columns.
-    needs_room = bool(key_count_widths) or open_loop or with_change
-    min_name_width = cell_len(name_column.title) if needs_room else name_column.width
+    min_name_width = cell_len(name_column.title) if mark_widths or open_loop else name_column.width
     longest_name = max((cell_len(RUNNING_MARKER + name) for name in names), default=0)
     name_column = replace(name_column, width=max(min_name_width, longest_name))
 
     columns = []
-    for column in (name_column, users_column, time_column, keys_column, *metric_columns):
+    for column in (name_column, users_column, time_column, *other_columns):
         columns.append(column)
-        if with_change and column.title in CHANGE_COLUMN:
-            columns.append(CHANGE_COLUMN[column.title])
         if open_loop and column.title in OPEN_LOOP_COLUMNS:
             columns.append(OPEN_LOOP_COLUMNS[column.title])
     _drop_until_fitting(columns, width)
     return tuple(columns)
-
-
-def _notable_if_any(column: ScenarioColumn, text_widths: list[int]) -> ScenarioColumn:
-    """If there are texts of these widths, make the column wide enough for them, and one of the last to be dropped."""
-    if not text_widths:
-        return column
-    return replace(column, width=max(column.width, *text_widths), rank=_RANK_OF_NOTABLE_COLUMN)
-
-
-def _with_rank_for_change(column: ScenarioColumn) -> ScenarioColumn:
-    return replace(column, rank=_RANKS_WITH_CHANGE.get(column.title, column.rank))
 
 
 def step_columns_for(width: int, steps: Steps) -> tuple[ScenarioColumn, ...]:

@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import clock_time
 from confman_tui.presentation.tables.result_notes import user_range_text
-from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
-from confman_tui.results.model import Change, ScenarioResult
+from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.rows import ComparisonMark, Row, RowStatus
 from confman_tui.tui.state.ui_state import UiState
 
-MAX_SHOWN_PERCENT = 999
-"""A change above this percentage is shown as ``>+999 %``."""
-
+_WRITES_WITHOUT_THINK_TIME = "write-stress-10u"
 _MIN_COUNT_AS_SHARE = 100_000
 """From this count on, two numbers would not fit into the column."""
 
@@ -38,9 +34,13 @@ def users_text(row: Row) -> str:
 
 
 def pace_text(state: UiState, row: Row) -> str:
-    """Name think time as what paces the row and, after the run, which key finds the cluster's limit."""
+    """Name think time as what paces the row and, after the run, a key that gives the cluster more to do."""
     if row.status is RowStatus.RUNNING or state.is_replay or state.command:
         return "think time"
+    keys = {supported.scenario.name: supported.scenario.key for supported in state.supported_rows}
+    key = keys.get(_WRITES_WITHOUT_THINK_TIME)
+    if key and row.scenario.write_share:
+        return f"think time; key {key} writes without pauses"
     return f"think time; {shown_key('capacity', state.keymap)} finds the limit"
 
 
@@ -54,6 +54,8 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     elif row.result is not None and row.verdict is not None:
         fields["time"] = _length_text(row.result)
         fields |= _result_fields(row.result)
+        if row.mark is not None:
+            fields["compared"] = mark_text(row.mark)
     else:
         return fields
     if row.rate is not None:
@@ -106,7 +108,7 @@ def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[st
 def _result_fields(result: ScenarioResult) -> dict[str, str]:
     outcome = result.outcome
     fields = {
-        "keys": both_key_counts_text(result) or numbers.count(result.entries_before),
+        "keys": numbers.count(result.entries_before),
         "failed": numbers.count(outcome.failures),
         "requests": numbers.count(outcome.requests),
         "req/s": numbers.rate(outcome.rps),
@@ -119,55 +121,23 @@ def _result_fields(result: ScenarioResult) -> dict[str, str]:
     if outcome.uncorrected is not None:
         fields["uncorrected"] = numbers.milliseconds(outcome.uncorrected.p99_us)
         fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
-    if (change := throughput_change_of(result)) is not None:
-        fields["change"] = format_change(change)
     if (verified := result.verification) is not None:
         is_known = verified.conclusive or verified.failed
         fields["lost"] = numbers.count(verified.lost) if is_known else numbers.UNKNOWN_TEXT
     return fields
 
 
-def throughput_change_of(result: ScenarioResult | None) -> Change | None:
-    """Return the change in a run's requests per second, or None if no earlier run is comparable. If the key counts
-    differ, it has no known noise, so that only a large change is marked."""
-    if result is None or (comparison := shown_comparison(result)) is None:
-        return None
-    change = next((change for change in comparison.changes if change.measure == "rps"), None)
-    return replace(change, noise=None) if change is not None and differing_key_counts(result) else change
+def mark_text(mark: ComparisonMark) -> str:
+    if mark.verdict is ComparisonVerdict.BETTER:
+        return "✓ better"
+    return "✗ partly worse" if mark.is_partial else "✗ worse"
 
 
-def both_key_counts_text(result: ScenarioResult | None) -> str:
-    """Return ``902→541`` if the run's change is shown although its key count differs; else nothing."""
-    if result is None or shown_comparison(result) is None or (counts := differing_key_counts(result)) is None:
-        return ""
-    return "→".join(numbers.count(int(count)) for count in counts)
+def mark_style(mark: ComparisonMark, theme: ThemeStyles) -> str:
+    return f"bold {theme.good if mark.verdict is ComparisonVerdict.BETTER else theme.alarm}"
 
 
-def baseline_text(result: ScenarioResult | None, now: float) -> str:
-    """Say when the run that the change is from has ended, and which was on cold nodes; empty without a change."""
-    if result is None or (comparison := shown_comparison(result)) is None:
-        return ""
-    is_today = clock_time(comparison.kept_at, "%F") == clock_time(now, "%F")
-    text = f"change since {clock_time(comparison.kept_at, '%H:%M' if is_today else '%m-%d %H:%M')}"
-    if comparison.new_nodes is None:
-        return text
-    return f"{text} ({'that' if comparison.new_nodes == 'old' else 'this'} run had cold nodes)"
-
-
-def format_change(change: Change) -> str:
-    per_cent = round(change.change * 100)
-    text = (
-        "±0 %" if per_cent == 0 else f">+{MAX_SHOWN_PERCENT} %" if per_cent > MAX_SHOWN_PERCENT else f"{per_cent:+d} %"
-    )
-    return f"{'↑' if per_cent > 0 else '↓'}{text}" if per_cent and beyond_noise(change) else text
-
-
-def beyond_noise(change: Change) -> bool:
-    """Return whether the change is known to exceed the variation between runs, including the machine's drift."""
-    return change.beyond_drift
-
-
-def change_style(change: Change, theme: ThemeStyles) -> str:
-    if not beyond_noise(change):
-        return theme.dim
-    return f"bold {theme.good if change.change > 0 else theme.alarm}"
+def baseline_text(mark: ComparisonMark, now: float) -> str:
+    """Say when the run began that a marked row is compared with."""
+    is_today = clock_time(mark.earlier_at, "%F") == clock_time(now, "%F")
+    return f"compared with {clock_time(mark.earlier_at, '%H:%M' if is_today else '%m-%d %H:%M')}"

@@ -11,20 +11,14 @@ from confman_tui.session.events import Phase
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.run_names import distinct_name
 from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.step_lines import cell_parts, progress_parts
 from confman_tui.tui.text import Part, PartRank, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import (
-    both_key_counts_text,
-    change_style,
-    pace_text,
-    row_fields,
-    shown_users,
-    throughput_change_of,
-)
+from confman_tui.tui.widgets.row_fields import mark_style, pace_text, row_fields, shown_users
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.verdict_line import is_verdict_of_last_run
 
@@ -74,12 +68,12 @@ def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], theme: ThemeS
     """Return what ran. The header names a running scenario, and the verdict line usually the last one."""
     parts = []
     if frame.selected is not None:
-        parts.append(Part(row.name, theme.text))
+        parts.append(Part(distinct_name(row, frame.state), theme.text))
     elif (steps := frame.state.steps) is not None and not steps.has_ended:
         parts += progress_parts(steps, frame.now, theme.accent)
     elif row.verdict is not None and not is_verdict_of_last_run(frame):
         badge = badge_of(row.verdict)
-        name = f"{badge.glyph} {row.name}"
+        name = f"{badge.glyph} {distinct_name(row, frame.state)}"
         style = verdict_style(badge, theme)
         parts.append(Part(f"{name} {badge.state}", style, short=name, short_rank=PartRank.SECONDARY))
     if shown_users(row):
@@ -92,7 +86,7 @@ def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], theme: ThemeS
 
 def _count_parts(row: Row, fields: Mapping[str, str], theme: ThemeStyles) -> list[Part]:
     parts = []
-    if (keys := fields.get("keys")) and not both_key_counts_text(row.result):
+    if keys := fields.get("keys"):
         parts.append(Part(f"{keys} keys at start", theme.dim, rank=PartRank.FINE_DETAIL))
     if waiting := fields.get("waiting"):
         word = "waiting" if row.status is RowStatus.RUNNING else "never sent"
@@ -106,7 +100,7 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], theme: Th
     if "req/s" not in fields:
         return []
     style = theme.accent if row.status is RowStatus.RUNNING else theme.text
-    parts = [Part(f"{fields['req/s']} req/s", style)]
+    parts = [Part(f"{fields['req/s']} req/s", theme.dim if row.is_paced_by_think_time else style)]
     if row.is_paced_by_think_time:
         pace = pace_text(state, row)
         parts.append(
@@ -119,10 +113,8 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], theme: Th
                 terse=("(think time)",),
             )
         )
-    if (change := throughput_change_of(row.result)) is not None:
-        key_counts = both_key_counts_text(row.result)
-        text = f"{fields['change']} ({key_counts} keys)" if key_counts else fields["change"]
-        parts.append(Part(text, change_style(change, theme), rank=PartRank.PRIMARY))
+    if row.mark is not None:
+        parts.append(Part(fields["compared"], mark_style(row.mark, theme), rank=PartRank.PRIMARY))
     parts += [
         Part(f"p50 {fields['p50']}", style, rank=PartRank.SUPPORTING),
         Part(f"p95 {fields['p95']}", style, rank=PartRank.DETAIL),

@@ -16,12 +16,13 @@ from textual.content import Content
 from textual.events import Click
 from textual.message import Message
 
-from confman_tui.core.text.numbers import counted
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.run_names import distinct_name
 from confman_tui.tui.state.steps import Steps
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.columns import (
@@ -38,15 +39,7 @@ from confman_tui.tui.table.step_lines import progress_parts, step_line
 from confman_tui.tui.text import GAP, Part, PartRank, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import (
-    baseline_text,
-    both_key_counts_text,
-    change_style,
-    pace_text,
-    row_fields,
-    throughput_change_of,
-    users_text,
-)
+from confman_tui.tui.widgets.row_fields import baseline_text, mark_style, mark_text, pace_text, row_fields, users_text
 
 MORE = ""
 """In place of a scenario's name: the entry that opens the list of all scenarios."""
@@ -94,7 +87,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             self.redraw()
 
     def _update_hint(self, frame: Frame, width: int) -> None:
-        """Put a warning into the lower border, what the selected row's change is from, and what limits its speed."""
+        """Put a warning into the lower border, what the selected row is compared with, and why rates are dimmed."""
         state = frame.state
         row = self._selection.at_cursor(state)
         parts = _warning_parts(state, row) if isinstance(row, Row) else []
@@ -102,11 +95,10 @@ class ScenarioTable(FrameLines, can_focus=True):
             parts += _local_limit_parts(steps)
         if isinstance(row, Row) and row.history is not None and state.earlier is not None:
             parts.insert(0, Part(state.earlier.label))
-        if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
-            parts.append(Part(baseline, rank=PartRank.PRIMARY))
-        if isinstance(row, Row) and row.is_paced_by_think_time:
-            pace = f"{row.name}: paced by {pace_text(state, row)}"
-            parts.append(Part(pace, rank=PartRank.PRIMARY, short=f"{row.name}: think time"))
+        if isinstance(row, Row) and row.mark is not None and row.status is not RowStatus.QUEUED:
+            parts.append(Part(baseline_text(row.mark, frame.now), rank=PartRank.SECONDARY))
+        if isinstance(row, Row):
+            parts += _pace_parts(state, row)
         hint = fit_line(width - 2, parts, gap=" · ").plain
         if Content(hint).markup != (self.border_subtitle or ""):
             self.border_subtitle = Content(hint)
@@ -207,10 +199,10 @@ class ScenarioTable(FrameLines, can_focus=True):
         columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in state.rows.values()),
-            with_change=any(throughput_change_of(row.result) is not None for row in state.rows.values()),
-            names=(row.name for row in state.shown_rows),
+            names=(distinct_name(row, state) for row in state.shown_rows),
             changed_users=(users_text(row) for row in state.shown_rows if row.changed_users),
-            key_counts=filter(None, (both_key_counts_text(row.result) for row in state.shown_rows)),
+            marks=(mark_text(row.mark) for row in state.shown_rows if row.mark is not None),
+            is_idle=not state.busy,
         )
         lines = [_titles_line("key", columns, width, theme)]
         for key in self._visible_keys:
@@ -257,15 +249,17 @@ class ScenarioTable(FrameLines, can_focus=True):
             marker = f"{badge.glyph} "
             if row.verdict.reasons and not _shares_its_only_warning(row, frame.state):
                 styles["scenario"] = verdict_style(badge, theme)
-        fields["scenario"] = marker + row.name
+        fields["scenario"] = marker + distinct_name(row, frame.state)
         values = (
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
             *(fields.get(column.title, "") for column in columns),
         )
         is_current = row.status is not RowStatus.NOT_RUN and row.history is None
         base = theme.accent if running else (theme.text if is_current else theme.dim)
-        if (change := throughput_change_of(row.result)) is not None:
-            styles["change"] = change_style(change, theme)
+        if row.is_paced_by_think_time:
+            styles["req/s"] = theme.dim
+        if row.mark is not None:
+            styles["compared"] = mark_style(row.mark, theme)
         return table_line(values, columns, f"bold {theme.accent}", base, width, tuple(styles.items()))
 
 
@@ -285,6 +279,22 @@ def _local_limit_parts(steps: Steps) -> list[Part]:
     return [Part(f"▲ {limit} in {counted(count, steps.noun)}", short=f"▲ {limit}") for limit, count in counts.items()]
 
 
+def _pace_parts(state: UiState, selected: Row) -> list[Part]:
+    """Say why the selected run's rate is dimmed or else, once nothing runs, why that of other runs is."""
+    paced_rows = [row for row in state.shown_rows if row.is_paced_by_think_time]
+    if selected.is_paced_by_think_time:
+        subject = distinct_name(selected, state)
+        pace = pace_text(state, selected)
+    elif paced_rows and not state.busy:
+        subject = name_list([distinct_name(row, state) for row in paced_rows])
+        pace = pace_text(state, paced_rows[0])
+    else:
+        return []
+    text = f"{subject}: paced by {pace}"
+    terse = ("dimmed: think time",)
+    return [Part(text, rank=PartRank.PRIMARY, short=f"dimmed: {pace}", short_rank=PartRank.SUPPORTING, terse=terse)]
+
+
 def _warning_parts(state: UiState, selected: Row) -> list[Part]:
     """Return the selected run's warning or else, with its name, that of the first run that has one."""
     for row in (selected, *state.rows.values()):
@@ -292,7 +302,7 @@ def _warning_parts(state: UiState, selected: Row) -> list[Part]:
             continue
         reason = row.verdict.main_label
         if row is not selected:
-            return [Part(f"▲ {clean(row.result.shown_name, 40)}: {reason}")]
+            return [Part(f"▲ {clean(distinct_name(row, state), 40)}: {reason}")]
         key = shown_key("details", state.keymap)
         return [Part(f"▲ {reason}: {key} for details", short=f"▲ {reason}", short_rank=PartRank.SECONDARY)]
     return []

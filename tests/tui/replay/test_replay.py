@@ -42,7 +42,7 @@ def comparable(lines):
     lines = [re.sub(r"(?<=^│) +a all defaults[^│]*", lambda keys: " " * len(keys[0]), line) for line in lines]
     """The screen without what must differ: the line that says that it is a replay, the line of keys, and and the
     keys that start or stop something live."""
-    lines = [re.sub(r"─+ (\S+: paced by think time)(; z finds the limit)?", r" \1", line) for line in lines]
+    lines = [re.sub(r"─+ (\S+: paced by think time)(; key 6 writes without pauses)?", r" \1", line) for line in lines]
     table = next(number for number, line in enumerate(lines) if "key scenario" in line)
     shown = [
         line[:3] + " " + line[4:] if table < number < table + len(CATALOGUE) + 2 else line

@@ -1,6 +1,7 @@
 """Suites in the dashboard and in the run history."""
 
 import re
+import shutil
 from dataclasses import replace
 
 import pytest
@@ -63,16 +64,28 @@ async def shows(board, text):
     await until(lambda: text in board.text(), board.text)
 
 
+async def test_the_table_marks_what_the_comparison_calls_worse_until_the_earlier_suite_is_deleted(tmp_path):
+    earlier = keep_suite(tmp_path, "old-suite", START - 900, OLD_KEYS)
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await run_suite(board, keep_suite(tmp_path, "new-suite", START - 100, OLD_KEYS, slower=20.0))
+        await shows(board, "compared with ")
+        assert all(re.search(rf"{name} .* ✗ worse", board.text()) for name in ALL), board.text()
+        assert re.search(r"p50 .* p99 .* compared", board.text())
+        await board.press("h")
+        for result in earlier:
+            shutil.rmtree(RunStore(tmp_path).find(result.run_id).folder)
+        await board.press("escape")
+        await until(lambda: board.at_home() and "worse" not in board.text(), board.text)
+
+
 @pytest.mark.parametrize("size", [(80, 24), (200, 50)])
-async def test_after_a_the_table_has_each_change_and_one_key_opens_the_comparison(tmp_path, size):
+async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_opens_the_comparison(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await run_suite(board, keep_two_suites(tmp_path))
         await shows(board, "C compare")
         text = board.text()
-        assert all(re.search(rf"{name} .* -20 %", text) for name in ALL), text
-        assert re.search(r"read-10u .* 1,900→1,180 .* -20 %", text), text
-        assert "270→260" not in text
-        assert re.search(r"change since \d\d:\d\d \(this run had cold nodes\)", text), text
+        assert not any(words in text for words in ("-20 %", "1,900", "compared", "worse")), text
+        assert re.search(r"key +scenario .* p50 .* p99 ", text), text
 
         await board.press("C")
         await opened(board, ComparisonOverviewDialog)
