@@ -221,6 +221,7 @@ class ConfmanApp(
             self.window_fitter.apply(event, self.state)
             with self.containing_bugs():
                 self.announce(with_shown_name(event, self.state))
+        self.update_marks()
         if self.session_ended:
             self.exit()
         elif is_urgent:
