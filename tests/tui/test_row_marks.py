@@ -1,8 +1,11 @@
 """The table after a suite: its marks, columns, names and dimmed rates."""
 
+import threading
 from dataclasses import replace
+from math import inf
 
 import pytest
+from textual.events import Key
 
 from confman_tui.results.comparison.answer import row_answer
 from confman_tui.results.comparison.model import ComparisonVerdict
@@ -10,6 +13,8 @@ from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, Scena
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.guards import input_queue
+from confman_tui.tui.saved_runs import row_marks
 from confman_tui.tui.saved_runs.reading import load_comparison_with_previous
 from confman_tui.tui.saved_runs.row_marks import find_marks, mark_of
 from confman_tui.tui.state import updates
@@ -54,6 +59,24 @@ async def test_the_line_that_replaces_the_table_has_the_mark_until_the_next_run(
         assert "key scenario" not in board.text()
         await board.emit(PhaseChanged(Phase.RUNNING, START), started("write-10u", 10))
         assert "better" not in board.text()
+
+
+@pytest.mark.heavy
+async def test_keys_do_not_wait_for_the_marks(tmp_path, monkeypatch):
+    may_end = threading.Event()
+    monkeypatch.setattr(row_marks, "find_marks", lambda *_: may_end.wait() and {})
+    monkeypatch.setattr(input_queue, "MAX_WAIT_S", inf)
+    result = replace(screen_runs.result("write-10u", START, election=False), run_id="saved")
+    async with open_screen(tmp_path) as board:
+        try:
+            for event in (started("write-10u", 10), ScenarioEnded(result), PhaseChanged(Phase.IDLE, START)):
+                board.app.mailbox.put(event)
+            await until(lambda: any(worker.group == "marks" for worker in board.app.workers), "the search")
+            board.app.post_message(Key("question_mark", "?"))
+            await until(lambda: not board.at_home(), "the help")
+            assert any(worker.group == "marks" and worker.is_running for worker in board.app.workers)
+        finally:
+            may_end.set()
 
 
 def test_nothing_is_compared_once_a_load_has_begun(tmp_path):

@@ -7,7 +7,7 @@ import contextlib
 import sys
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from textual.app import App, SuspendNotSupported
 
@@ -25,6 +25,8 @@ from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, Rep
 from confman_tui.tui.state.rows import ComparisonMark
 
 if TYPE_CHECKING:
+    from textual.worker import WorkType
+
     from confman_tui.tui.saved_runs.tasks import SavedRunTasks
 
 _TERMINATE_TIMEOUT_S = 2.0
@@ -58,14 +60,16 @@ class HistoryActions(BaseApp):
         results = tuple(row.result for row in self.state.shown_rows if row.result is not None and row.result.run_id)
         if list(map(id, results)) != list(map(id, self._compared_results)):
             self._compared_results = results
-            self.run_worker(self._mark_rows(results), group="marks", exclusive=True)
+            # not a coroutine yet, which would warn if the app ended before the worker began
+            self.run_worker(cast("WorkType[None]", self._mark_rows), group="marks", exclusive=True)
 
     def _may_compare(self) -> bool:
         state = self.state
         has_key = "compare" in self.KEY_TABLE.by_id
         return has_key and not (state.busy or state.pending_scenarios or state.command or self.quit_started_at)
 
-    async def _mark_rows(self, results: tuple[ScenarioResult, ...]) -> None:
+    async def _mark_rows(self) -> None:
+        results = self._compared_results
         store = RunHistoryStore(self.options.output_dir)
 
         def is_wanted() -> bool:
