@@ -10,7 +10,7 @@ from dataclasses import replace
 from confman_tui.commands.compared_suites import NoComparableRunError, compare_with_earlier
 from confman_tui.commands.paired_runs import compare_all as compare_all
 from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
-from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.comparisons import comparison_page, noise_section
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
@@ -57,7 +57,10 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         text = render_markdown([comparison_page(comparisons, problems, with_graphs=False)]).rstrip()
     else:
         page = comparison_page(comparisons, problems, with_graphs=False)
-        if not settings.verbose:
+        if settings.verbose:
+            overview, *details = page.sections
+            page = replace(page, sections=(overview, noise_section(comparisons), *details))
+        else:
             page = replace(page.brief(""), footer=("all metrics and notes: --verbose",))
         text = render_text([page], terminal_of(sys.stdout))
     # rows that are missing from suites that we chose ourselves are no mistake of the user's

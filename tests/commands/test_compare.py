@@ -44,7 +44,9 @@ def test_by_label_as_text(labelled, capsys):
     assert "\nold: before the fix, 5 runs from " in out
     row = next(line for line in out.splitlines() if line.startswith("p99 ms"))
     assert row.endswith("worse")
-    assert re.match(r"(?s)worse: p99 \+[\d.]+ %.*\n\nscenario .*\n\nwrite-10u: worse: p99", out)
+    assert re.match(
+        r"(?s)worse: p99 (\+[\d.]+ %)\n\np50 ms .*\nwrite-10u p99 ms .* \1 ✗\n.*\nwrite-10u: worse: p99", out
+    )
     assert max(map(len, out.splitlines())) <= 100
     assert compare(labelled, "before the fix", "after") == 0
     assert capsys.readouterr().out == out

@@ -69,7 +69,7 @@ def test_a_suite_a_kill_a_restart_the_election_and_a_comparison(tmp_path):
         press("W", then="votes for")
         program.press(ESCAPE)
         run_suite(10)
-        press("C", then="by percentile")
+        press("C", then="faster")
         assert program.leave_from_dialog() == 0
         new_pid = f"recovery: {leader.name} has the new pid {pid}".encode()
         wait_for(lambda: new_pid in program.written.rpartition(LEFT_ALTERNATE_SCREEN)[2], program.said)

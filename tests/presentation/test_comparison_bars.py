@@ -7,10 +7,11 @@ import pytest
 from confman_tui.core.errors import Bottleneck
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.comparison_bars import overview_bars
-from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.comparisons import comparison_page, details_page
 from confman_tui.presentation.graphs.of_latency import compared_percentiles_graph
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.comparison.model import UncomparedRows
 from confman_tui.results.latencies import Latencies
@@ -28,12 +29,13 @@ def compared(step, slower, old_nodes_started=None, **changes):
     return replace(compare_results(old, new), step=step)
 
 
-def test_cold_nodes_widen_one_side_of_the_band_and_are_named_once():
+def test_cold_nodes_widen_one_side_of_the_band_and_are_named_only_in_the_details():
     comparison = compared("", 1 / 3, old_nodes_started=START - 5)
     (bar,) = overview_bars([comparison]).bars
     assert (bar.band, bar.tone, bar.mark) == ((1 / 2.5, 5.0), "plain", "")
     assert bar.band_texts == ("2.5× for single runs", "5× for cold nodes on the old side")
-    assert unwrapped(comparison_text([comparison, comparison])).count("cold nodes") == 1
+    assert "cold" not in comparison_text([comparison, comparison])
+    assert unwrapped(render_text([details_page([comparison, comparison])])).count("5× for cold nodes") == 1
 
 
 def test_a_left_out_row_keeps_its_bar_and_leads_if_it_looks_much_worse():

@@ -214,9 +214,13 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
 
     code, text = command(capsys, "compare before..after --fail-on worse")
     assert code == 8, text
-    assert text.startswith("worse: writes are up to 7.2× slower\n")
-    assert re.findall(r"(?m)^(\S+)(?: +[\d,.]+→[\d,.]+){3} ", text) == list(ALL)
-    assert re.search(r"(?m)^write-1u .*× \? small sample$", text)
+    assert re.match(r"worse: mixed writes are 7.2× slower, and write-10u [\d.]+×\n", text)
+    assert re.findall(r"(?m)^(\S+(?: \w+s)?)(?: +[\d,.]+){2} ", text) == [
+        *ALL[:-1],
+        "mixed-10u reads",
+        "mixed-10u writes",
+    ]
+    assert re.search(r"(?m)^write-1u .*× slower \? small sample\b", text)
     assert command(capsys, "compare --fail-on worse") == (code, text)
     assert len(text.splitlines()) <= 24
     assert command(capsys, f"compare {old.id} {new.id}")[1] in text
@@ -306,7 +310,7 @@ async def test_the_summary_after_a_second_suite_has_the_verdict_and_then_the_com
     assert lines[lines.index(f"✗ {answer}") + 1 :][:7] == rows
     old, new = lines[-1].removeprefix("suites: ").split(" → ")
     assert old != new
-    assert answer.startswith(second[1].comparison.answer.replace(" are ", " are up to "))
+    assert answer.startswith(second[1].comparison.answer.replace("writes are", "write-10u is"))
 
 
 async def test_a_headless_suite_ends_with_its_comparison_only_on_a_terminal(monkeypatch):
@@ -320,7 +324,7 @@ async def test_a_headless_suite_ends_with_its_comparison_only_on_a_terminal(monk
         on_terminal = (await run_command(flags, cluster)).stdout
     assert in_pipe.startswith("passed")
     assert in_pipe.count("\nread-1u ") == 1
-    assert re.match(r"(?s)✓ passed.*\nread-1u +[\d,.]+→.*\nsuites: ", on_terminal), on_terminal
+    assert re.match(r"(?s)✓ passed.*\nread-1u [^\n]*│[^\n]* no clear change.*\nsuites: ", on_terminal), on_terminal
 
 
 async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, capsys):

@@ -1,70 +1,125 @@
 """Builds the picture with which every comparison begins, and words what each bar and its band mean.
 
-Each scenario has a row with a *bar*, which runs from "no change" to the new runs' speed relative to the old runs'.
-Behind it lies the *band*, the changes that may be noise: a bar that leaves its band is better or worse. A *handicap* of
-one side, such as cold nodes, widens the band. A row that is *left out* can get no verdict, and says why.
+Each of a scenario's `shown_changes` has a row with a *bar*, which runs from "no change" to the new runs' speed relative
+to the old runs'. Behind it lies the *band*, the changes that may be noise: a bar that leaves its band is better or
+worse. A *handicap* of one side, such as cold nodes, widens the band. A row that is *left out* can get no verdict, and
+says why.
 
-A scenario's bar shows one metric, which `row_change` chooses; ``change.row`` is the comparison of that metric. The
-*leading row* is the one that needs attention most. A *flaw* is a reason why a run may not show the cluster's speed.
+``change.row`` is the comparison of the bar's metric. The *leading row* is the one that needs attention most. A *flaw*
+is a reason why a run may not show the cluster's speed.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from math import inf, isfinite
+from math import isfinite
 from typing import NamedTuple
 
 from msgspec import structs
 
-from confman_tui.core.text.numbers import name_list
+from confman_tui.core.text.numbers import UNKNOWN_TEXT
+from confman_tui.presentation.building.comparison_bands import band_ends, band_texts, widening_handicaps
 from confman_tui.presentation.graphs.change_bars import BAND_TITLE, ChangeBar, ChangeBars
 from confman_tui.presentation.tables.comparison_notes import brief_notes, flaw_notes
-from confman_tui.presentation.tables.comparison_overview import numbers_table, uncompared_rows
+from confman_tui.presentation.tables.comparison_overview import cells_of_part, numbers_table, uncompared_rows
 from confman_tui.presentation.tables.table import Tone
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import exact_factor_text, factor_text
-from confman_tui.results.comparison.model import (
-    ComparisonVerdict,
-    Handicap,
-    MetricComparison,
-    NoiseBand,
-    NoteRank,
-    OldOrNew,
-    RunComparison,
-)
-from confman_tui.results.comparison.row_change import RowChange, row_change
-from confman_tui.results.comparison.withheld import failing_side
+from confman_tui.results.comparison.answer import NO_CLEAR_CHANGE, NO_VERDICT, change_text, exact_factor_text
+from confman_tui.results.comparison.metrics import THROUGHPUT
+from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, NoteRank, RunComparison
+from confman_tui.results.comparison.row_change import RowChange, shown_changes, usual_changes
 
 _MARKS: dict[Tone, str] = {"bad": "✗", "warn": "?", "good": "✓", "plain": ""}
 """In the order in which rows need attention."""
-_METRICS_IN_ROW = ("rps", "p50_us")
-_HANDICAP_TEXTS = {
-    Handicap.NEW_NODES: "cold nodes",
-    Handicap.BUSY_MACHINE: "a busy machine",
-    Handicap.READ_ROLE: "reads from another role",
-    Handicap.MORE_KEYS: "more keys",
-}
+_P50_TITLE = "p50 ms"
+
+
+class _Row(NamedTuple):
+    name: str
+    bar: ChangeBar
+    cells: Mapping[str, str]
+    """The row's main metrics, by the titles of their columns."""
+    change: RowChange | None = None
 
 
 def overview_bars(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ChangeBars:
-    """Return a bar for each comparison, an empty row for each scenario that was not compared, and the notes that the
-    picture does not have already."""
-    changes = [row_change(comparison) for comparison in comparisons]
-    bars = [_bar_of(comparison, change) for comparison, change in zip(comparisons, changes, strict=True)]
-    leading_row = min(range(len(bars)), key=lambda row: _rank_of(bars[row], changes[row]), default=0)
-    bars += [_empty_row(reason) for _, reason in uncompared_rows(problems)]
+    """Return the rows of each comparison, one for lost writes, an empty row for each scenario that was not compared,
+    and the notes that the picture does not have already."""
+    numbers = numbers_table(comparisons, problems)
+    titles = numbers.heading[1:]
+    measure_title = _measure_title(comparisons)
+    rows: list[_Row] = []
+    for index, comparison in enumerate(comparisons):
+        cells = dict(zip(titles, numbers.rows[index][1:], strict=True))
+        for row in _rows_of(comparison, cells, measure_title):
+            rows.append(row._replace(bar=structs.replace(row.bar, scenario=index)))
+    rows += _rows_of_lost_writes(comparisons)
+    for name, reason in uncompared_rows(problems):
+        rows.append(_Row(name, _empty_bar(reason), dict.fromkeys(titles, UNKNOWN_TEXT)))
 
-    notes = []
-    if comparisons:
-        notes = brief_notes(comparisons, omitted=_notes_in_picture(comparisons, changes, leading_row))
-    numbers = replace(numbers_table(comparisons, problems), notes=notes)
-    picture = ChangeBars(numbers, tuple(bars), leading_row)
-
-    left_out = [change for change in changes if change is not None and change.left_out]
-    if picture.has_one_reason and len(left_out) == len(bars):
-        return _with_full_reason(picture, comparisons, left_out)
+    changes = [row.change for row in rows if row.change is not None]
+    numbers = replace(
+        numbers,
+        rows=[(row.name, *(row.cells.get(title, "") for title in titles)) for row in rows],
+        notes=brief_notes(comparisons, omitted=_notes_in_picture(comparisons, changes)),
+    )
+    further_columns = tuple(title for title in titles if not measure_title.endswith(title))
+    picture = ChangeBars(numbers, tuple(row.bar for row in rows), _leading_row(rows), measure_title, further_columns)
+    if picture.has_one_reason and sum(bool(change.left_out) for change in changes) == len(rows):
+        return _with_full_reason(picture, comparisons, changes)
     return picture
+
+
+def _measure_title(comparisons: Sequence[RunComparison]) -> str:
+    """Return the title of the metric that the rows show: p50, unless no scenario has that."""
+    changes = [change for comparison in comparisons for change in usual_changes(comparison)]
+    if not changes or any(change.is_of_p50 for change in changes):
+        return _P50_TITLE
+    return words.metric_title(changes[0].row.metric)
+
+
+def _rows_of(comparison: RunComparison, cells: Mapping[str, str], measure_title: str) -> Iterator[_Row]:
+    """Yield a scenario's rows. Its usual ones have its ``cells``, and are marked if it has lost writes."""
+    usual = usual_changes(comparison)
+    if not usual:
+        yield _Row(comparison.title, _with_lost_writes(_empty_bar("no values"), comparison), cells)
+    for change in shown_changes(comparison):
+        name = _name_of(change, measure_title)
+        bar = _bar_of(change)
+        if change not in usual:
+            yield _Row(name, structs.replace(bar, measure=_measure_text(change.row)), {}, change)
+        else:
+            of_part = cells_of_part(comparison, change.part) if change.part else {}
+            yield _Row(name, _with_lost_writes(bar, comparison), {**cells, **of_part}, change)
+
+
+def _name_of(change: RowChange, measure_title: str) -> str:
+    """Return ``read-1u``, ``mixed-10u reads`` or, for a metric that the heading does not name, ``read-1u p99 ms``."""
+    metric = change.row.metric
+    if change.is_of_p50:
+        detail = change.part
+    elif words.metric_title(metric) == measure_title:
+        detail = ""
+    else:
+        detail = "req/s" if metric == THROUGHPUT else words.metric_title(metric)
+    return f"{change.comparison.title} {detail}".rstrip()
+
+
+def _with_lost_writes(bar: ChangeBar, comparison: RunComparison) -> ChangeBar:
+    if not comparison.new.lost:
+        return bar
+    return structs.replace(bar, mark=_MARKS["bad"], reason="writes lost or diverged", tone="bad")
+
+
+def _rows_of_lost_writes(comparisons: Sequence[RunComparison]) -> Iterator[_Row]:
+    """Yield one row with the sums that the answer gives, if either side has lost writes."""
+    before = sum(comparison.old.lost for comparison in comparisons)
+    after = sum(comparison.new.lost for comparison in comparisons)
+    if before or after:
+        tone: Tone = "bad" if after else "plain"
+        bar = ChangeBar(tone=tone, words=f"{before:,}→{after:,}", mark=_MARKS[tone])
+        yield _Row("lost or diverged", bar, {})
 
 
 def _with_full_reason(
@@ -79,80 +134,74 @@ def _with_full_reason(
     return structs.replace(picture, bars=tuple(bars))
 
 
-def _notes_in_picture(
-    comparisons: Sequence[RunComparison], changes: Sequence[RowChange | None], leading_row: int
-) -> set[str]:
-    """Return the brief forms of the notes that the picture already shows: the handicaps that widen the leading row's
-    band, and the flaws of rows that are left out. A flaw that some other row has too still needs its note."""
-    leading = changes[leading_row]
-    handicaps: set[Handicap] = set()
-    if leading is not None and leading.band is not None and _band_ends(leading):
-        for widened in _widened_sides(leading.band):
-            handicaps.update(widened.handicaps)
+def _notes_in_picture(comparisons: Sequence[RunComparison], changes: Sequence[RowChange]) -> set[str]:
+    """Return the brief forms of the notes that the picture accounts for: the handicaps that widen a band, and the flaws
+    of rows that are left out. A flaw that some other scenario has too still needs its note."""
+    handicaps = widening_handicaps(changes)
     in_picture = set()
     elsewhere = set()
-    for comparison, change in zip(comparisons, changes, strict=True):
+    for comparison in comparisons:
+        is_left_out = any(change.left_out for change in changes if change.comparison is comparison)
         for note in comparison.ranked_notes:
             is_flaw = note.rank is NoteRank.FLAWED_RUN
-            if note.handicap in handicaps or (is_flaw and change is not None and change.left_out):
+            if note.handicap in handicaps or (is_flaw and is_left_out):
                 in_picture.add(note.brief)
             elif is_flaw:
                 elsewhere.add(note.brief)
     return in_picture - elsewhere
 
 
-def _rank_of(bar: ChangeBar, change: RowChange | None) -> tuple[int, float]:
-    """Return a key by which the row that needs attention most is the smallest. A row that was left out comes before a
-    better one only if it looks much worse."""
-    if change is None:
-        return len(_MARKS), 0.0
-    tone = "plain" if bar.tone == "warn" and not change.looks_much_worse else bar.tone
-    return list(_MARKS).index(tone), -change.factor
+def _leading_row(rows: Sequence[_Row]) -> int | None:
+    """Return the largest of the worse rows, or else of those that look much worse, or else of the better ones. Any
+    other change may be noise, however large it is, so it does not lead."""
+    ranks = []
+    for index, (_, bar, _, change) in enumerate(rows):
+        if change is not None and (bar.tone in ("bad", "good") or change.looks_much_worse):
+            ranks.append((list(_MARKS).index(bar.tone), not change.is_main, -change.factor, index))
+    return min(ranks)[-1] if ranks else None
 
 
-def _bar_of(comparison: RunComparison, change: RowChange | None) -> ChangeBar:
-    bar = _empty_row("no values") if change is None else _bar_of_change(change)
-    if comparison.new.lost:
-        return structs.replace(bar, mark=_MARKS["bad"], reason="writes lost or diverged", tone="bad")
-    if bar.tone == "plain" and failing_side(comparison.metrics) == "new":
-        return structs.replace(bar, mark=_MARKS["warn"], reason="more failures", tone="warn")
-    return bar
-
-
-def _empty_row(reason: str) -> ChangeBar:
+def _empty_bar(reason: str) -> ChangeBar:
     return ChangeBar(tone="warn", mark=_MARKS["warn"], reason=reason)
 
 
-def _bar_of_change(change: RowChange) -> ChangeBar:
+def _bar_of(change: RowChange) -> ChangeBar:
     row = change.row
     tone = _tone_of(change)
-    band = _band_ends(change)
-    band_texts = _band_texts(change) if band else []
-    about_band = f"{BAND_TITLE}: {', '.join(band_texts)}" if band else _without_band_text(change)
+    band = band_ends(change)
+    about_band = f"{BAND_TITLE}: {', '.join(band_texts(change))}" if band else _without_band_text(change)
+    before, after = words.value_texts(row)
+    # a bar would show the size of a hiccup, or point away from the slower node
+    has_bar = not (change.is_too_short or change.has_slower_node)
     return ChangeBar(
-        speedup=change.speedup,
+        speedup=change.speedup if has_bar else None,
         band=band,
         tone=tone,
+        before=before,
+        after=after,
+        words=_words_of(change),
         measure=row.metric.label,
-        value=_value_text(change),
+        value=_value_text(change) if has_bar else "",
         mark=_MARKS[tone],
-        verdict=_verdict_text(change),
+        verdict=str(change.verdict) if row.better_side else "",
         reason=change.left_out,
-        band_texts=tuple(band_texts),
+        band_texts=tuple(band_texts(change)),
         explanation=f"{_measure_text(row)} · {about_band}",
     )
 
 
-def _verdict_text(change: RowChange) -> str:
-    if words.overall_verdict([change.comparison]) == words.MIXED_ANSWER:
-        return "partly worse"
-    return str(change.verdict) if change.row.better_side else ""
+def _words_of(change: RowChange) -> str:
+    """Give a number only for a change that the answer may name."""
+    if change.is_of_failures:
+        return f"{'→'.join(words.value_texts(change.row))} %"
+    if change.row.better_side:
+        return change_text(change)
+    if change.looks_much_worse and not change.has_slower_node:
+        return f"looks {change_text(change)}" if isfinite(change.factor) else change_text(change)
+    return NO_VERDICT if change.left_out else NO_CLEAR_CHANGE
 
 
 def _measure_text(row: MetricComparison) -> str:
-    """Name the metric, with its values unless they stand in the row."""
-    if row.metric.name in _METRICS_IN_ROW:
-        return row.metric.label
     return f"{row.metric.label} {'→'.join(words.value_texts(row))} {words.DISPLAY_UNITS[row.metric.unit]}"
 
 
@@ -161,7 +210,8 @@ def _tone_of(change: RowChange) -> Tone:
         return "bad"
     if change.verdict is ComparisonVerdict.BETTER:
         return "good"
-    return "warn" if change.left_out else "plain"
+    has_more_failures = change.is_of_failures and change.speedup < 1
+    return "warn" if change.left_out or change.looks_much_worse or has_more_failures else "plain"
 
 
 def _value_text(change: RowChange) -> str:
@@ -172,40 +222,6 @@ def _value_text(change: RowChange) -> str:
     return "from 0" if change.row.old == 0 else "to 0"
 
 
-def _band_ends(change: RowChange) -> tuple[float, float] | None:
-    """Return the lowest and the highest speedup that may be noise; None if the row has no band."""
-    if change.left_out or change.is_of_failures:
-        return None
-    if change.band is not None:
-        return 1 / change.band.slower, change.band.faster
-    return _band_of_interval(change)
-
-
-def _band_of_interval(change: RowChange) -> tuple[float, float] | None:
-    """Move a test's interval from the bar's end to its start. The bar then leaves the band exactly if the interval
-    excludes "no change". Example: 1.5× as fast, with an interval from 1.2× to 2×, has a band from 0.75× to 1.25×."""
-    row = change.row
-    if row.adjusted_p is None or row.change_low is None or row.change_high is None or not row.metric.is_relative:
-        return None
-    if not 0 < change.speedup < inf:
-        return None
-    ends = (_speedup_of(row, row.change_low), _speedup_of(row, row.change_high))
-    low, high = sorted(change.speedup / end if end else inf for end in ends)
-    return low, high
-
-
-def _speedup_of(row: MetricComparison, change: float) -> float:
-    if row.metric.more_is_better:
-        return 1 + change
-    return 1 / (1 + change) if change > -1 else inf
-
-
-def _band_texts(change: RowChange) -> list[str]:
-    if change.band is None:
-        return [f"the test's 95 % interval, {words.interval_text(change.row)}"]
-    return _widths_texts(change.band)
-
-
 def _without_band_text(change: RowChange) -> str:
     if change.left_out:
         return f"left out: {'; '.join(flaw_notes([change.comparison])) or change.left_out}"
@@ -213,28 +229,3 @@ def _without_band_text(change: RowChange) -> str:
     if change.is_of_failures and band is not None:
         return f"{BAND_TITLE}: a rise of under {band.slower * 100:g} points"
     return str(change.verdict)
-
-
-def _widths_texts(band: NoiseBand) -> list[str]:
-    """Return texts such as ``2.5× for single runs`` and ``5× for cold nodes on the old side``."""
-    kind_of_runs = "repeats" if band.is_of_repeats else "single runs"
-    texts = [f"{factor_text(band.base)} for {kind_of_runs}"]
-    sides_by_text: dict[str, list[OldOrNew]] = {}
-    for side, factor, handicaps in _widened_sides(band):
-        causes = name_list([_HANDICAP_TEXTS[handicap] for handicap in handicaps])
-        sides_by_text.setdefault(f"{factor_text(factor)} for {causes}", []).append(side)
-    for text, sides in sides_by_text.items():
-        texts.append(f"{text} on the {sides[0]} side" if len(sides) == 1 else text)
-    return texts
-
-
-class _WidenedSide(NamedTuple):
-    side: OldOrNew
-    factor: float
-    handicaps: tuple[Handicap, ...]
-
-
-def _widened_sides(band: NoiseBand) -> list[_WidenedSide]:
-    """Return each side whose handicaps have widened the band visibly. Those of the old side widen its faster end."""
-    sides = [_WidenedSide("old", band.faster, band.old_handicaps), _WidenedSide("new", band.slower, band.new_handicaps)]
-    return [side for side in sides if factor_text(side.factor) != factor_text(band.base)]

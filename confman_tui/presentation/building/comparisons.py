@@ -1,8 +1,8 @@
 """Builds the page of a comparison of saved runs.
 
-The page begins with the *answer*, one line on whether the change helped, and the *overview*, which has a bar for each
-scenario. A *brief* page is the short form for a terminal, which shows only each section's ``brief`` table. A *tone* is
-a colour by its meaning, such as ``good`` or ``warn``.
+The page begins with the *answer*, one line on whether the change helped, and the *overview*, which has each scenario's
+bars. A *brief* page is the short form for a terminal, which shows only each section's ``brief`` table. A *tone* is a
+colour by its meaning, such as ``good`` or ``warn``.
 """
 
 from __future__ import annotations
@@ -13,9 +13,11 @@ from dataclasses import replace
 import msgspec
 
 from confman_tui.checks.client_stall import ClientStall
+from confman_tui.presentation.building.comparison_bands import sensitivity_text
 from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import remark_fields
+from confman_tui.presentation.graphs.change_bars import BAND_TITLE
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.tables import comparison_notes
@@ -29,6 +31,7 @@ from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.verdict import State, label_of
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.wording.base import Advice
 from confman_tui.wording.of_messages import ON_FAILED_RUN, ON_UNLIKE_RUNS
 
@@ -39,7 +42,6 @@ _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.MINOR: "minor",
 }
 _CLEAR_VERDICTS = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER, words.MIXED_ANSWER)
-_POINTER_TO_EXPERIMENT = "X or ab measures small changes"
 _NOTES_TITLE = "Notes"
 GLYPH_BY_TONE: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
 
@@ -67,10 +69,35 @@ def comparison_page(
 
     sections.append(Section(_only_notes(comparison_notes.full_notes(comparisons), _NOTES_TITLE), place="wide"))
     sections.append(Section(_runs_table(comparisons), place="wide"))
-    legend = [*words.legend_lines(comparisons), comparison_notes.pointer_to_ab(comparisons)]
+    legend = words.legend_lines(comparisons)
+    if _has_verdict(comparisons):  # else the intro has the pointer
+        legend.append(comparison_notes.pointer_to_ab(comparisons))
     sections.append(Section(_only_notes(legend), place="wide"))
     head = _answer_headline(comparisons, problems)
-    return ResultPage(_comparison_title(comparisons), head, warnings=warnings, sections=tuple(sections))
+    intro = intro_lines(comparisons)
+    return ResultPage(_comparison_title(comparisons), head, intro=intro, warnings=warnings, sections=tuple(sections))
+
+
+def intro_lines(comparisons: Sequence[RunComparison], experiment_key: str = "") -> tuple[str, ...]:
+    """Return what follows the answer: what differed and, without a verdict, how large a change the runs could show.
+    ``experiment_key`` is the key that starts ``ab``, where there is one."""
+    lines = [comparison_notes.differences_text(comparisons)]
+    sensitivity = "" if _has_verdict(comparisons) else sensitivity_text(comparisons)
+    if sensitivity:
+        action = f"press {experiment_key}" if experiment_key else f"run `{PROGRAM} ab`"
+        lines += [sensitivity, f"{action} to measure smaller ones"]
+    return tuple(filter(None, lines))
+
+
+def _has_verdict(comparisons: Sequence[RunComparison]) -> bool:
+    has_lost_writes = any(comparison.new.lost for comparison in comparisons)
+    return words.overall_verdict(comparisons) in _CLEAR_VERDICTS or has_lost_writes
+
+
+def noise_section(comparisons: Sequence[RunComparison]) -> Section:
+    """Say why each band is as wide as it is, for the details in a terminal. A report has this below its bars."""
+    notes = [f"{BAND_TITLE}: {text}" for text in overview_bars(comparisons).band_notes]
+    return Section(_only_notes(notes), place="wide")
 
 
 def _only_notes(notes: Sequence[str], title: str = "") -> Table:
@@ -81,8 +108,9 @@ def details_page(comparisons: Sequence[RunComparison], problems: Sequence[str] =
     """Build the `comparison_page` for a reader who comes from the bars: without them, and with their notes first."""
     page = comparison_page(comparisons, problems, with_graphs=False)
     sections = [section for section in page.sections if section.bars is None]
-    notes = [f"· {text}" for text in comparison_notes.brief_notes(comparisons)]
-    return replace(page, sections=(Section(_only_notes(notes), place="wide"), *sections))
+    notes = [*noise_section(comparisons).table.notes, *overview_bars(comparisons).numbers.notes]
+    first_section = Section(_only_notes([f"· {text}" for text in notes]), place="wide")
+    return replace(page, intro=(), sections=(first_section, *sections))
 
 
 def overview_page(
@@ -92,7 +120,9 @@ def overview_page(
     rows = _overview_section(comparisons, problems, max_notes=0)
     head = _answer_headline(comparisons, problems)
     footer = (last_line,) if last_line else ()
-    return ResultPage(_comparison_title(comparisons), head, sections=(rows,), footer=footer)
+    return ResultPage(
+        _comparison_title(comparisons), head, intro=intro_lines(comparisons), sections=(rows,), footer=footer
+    )
 
 
 def _overview_section(comparisons: Sequence[RunComparison], problems: Sequence[str], max_notes: int) -> Section:
@@ -111,11 +141,7 @@ def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[st
         tone = "bad"
     elif problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons)):
         tone = "warn"
-    badge = Badge(GLYPH_BY_TONE[tone], overall_answer(comparisons, problems), tone)
-    is_undecided = words.overall_verdict(comparisons) not in _CLEAR_VERDICTS
-    if is_undecided and tone != "bad" and comparison_notes.pointer_to_ab(comparisons):
-        return Headline(badge, answers=(_POINTER_TO_EXPERIMENT,))
-    return Headline(badge)
+    return Headline(Badge(GLYPH_BY_TONE[tone], overall_answer(comparisons, problems), tone))
 
 
 def _is_in_doubt(comparison: RunComparison) -> bool:

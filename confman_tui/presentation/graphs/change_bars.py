@@ -28,10 +28,16 @@ class ChangeBar(msgspec.Struct, frozen=True, kw_only=True):
     band: tuple[float, float] | None = None
     """The lowest and the highest speedup that may be noise; None if the row has no band."""
     tone: Tone = "plain"
+    scenario: int | None = None
+    """The index of the row's comparison; None if it has none."""
+    before: str = ""
+    after: str = ""
+    words: str = ""
+    """What the row shows, as the first line words it: ``2.4× slower``, ``no clear change``. Text never drops it."""
     measure: str = ""
     """The metric that the bar shows, such as ``reads p50``."""
     value: str = ""
-    """The bar's length, such as ``2.4×``."""
+    """The bar's length, such as ``2.4×``; empty if the row has no bar."""
     mark: str = ""
     """Gives the verdict without colour."""
     verdict: str = ""
@@ -69,16 +75,14 @@ class ChangeAxis(msgspec.Struct, frozen=True):
 
 class ChangeBars(msgspec.Struct, frozen=True):
     numbers: Table
-    """Each row's name and main metrics, which stand left of its bar, and the notes below the picture."""
+    """Each row's name and main metrics, and the notes below the picture."""
     bars: tuple[ChangeBar, ...]
-    leading_row: int = 0
-    """The row to look at first."""
-
-    def caption(self, row: int, *, with_name: bool = False) -> str:
-        """Return the line that explains a row's bar. It needs the row's name where no row can be selected."""
-        bar = self.bars[row]
-        name = f" of {self.numbers.rows[row][0]}" if with_name and len(self.bars) > 1 else ""
-        return f"bar{name}: {bar.explanation}" if bar.value else bar.explanation
+    leading_row: int | None = None
+    """The row to look at first; None if none stands out."""
+    measure_title: str = ""
+    """What ``before`` and ``after`` are, unless a row's name says otherwise: ``p50 ms``."""
+    further_columns: tuple[str, ...] = ()
+    """The titles of the ``numbers`` that tell more than ``before`` and ``after``."""
 
     @property
     def band_notes(self) -> list[str]:

@@ -309,8 +309,7 @@ def section_lines(section: Section, width: int) -> list[StyledLine]:
 
 def _bar_lines(picture: ChangeBars, width: int) -> list[StyledLine]:
     bars = TextBars(picture, width)
-    caption = picture.caption(picture.leading_row, with_name=True)
-    return [bars.heading, *bars.rows, *bars.legend, *paragraph(caption, width, hang="  ")]
+    return [bars.heading, *bars.rows, *bars.legend]
 
 
 def _pair_lines(table: Table, width: int) -> list[StyledLine]:

@@ -1,22 +1,20 @@
 """Lays the bars of a comparison out as text, for a terminal, a pipe and the TUI.
 
-    scenario      req/s  slower        1×       faster
-    write-1u  10.8→10.4      ░░░░░░░░██│░░░░░░░░░░     1.2×
-    read-1u     219→617     ░░░░░░░░░░░│█████████████  3.2× ✓
-    ░ noise                 3×  2×              2×  3×
+    p50 ms    before  after  slower     1×    faster                       req/s
+    write-1u    14.8   17.5     ░░░░░░██│░░░░░░░░     no clear change  10.8→10.4
+    read-1u     4.06   1.28     ░░░░░░░░│███████████  3.2× as fast ✓     219→617
+    ░ noise                       2×          2×
 
-The cells on one side of the centre are an *arm*. The shaded *band* has the changes that may be noise.
-
-Of a `ChangeBar`'s texts, ``value`` is the factor (``3.2×``), ``mark`` the verdict's symbol (``✓``), ``measure`` the
-metric's name, and ``reason`` says why the row can get no verdict.
+The cells on one side of the centre are an *arm*. The shaded *band* has the changes that may be noise. A bar's *label*
+has its ``words``, the verdict's ``mark``, and the ``reason`` why the row can get no verdict.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from enum import Enum, auto
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import itemgetter
+from typing import NamedTuple
 
 from confman_tui.presentation.graphs.change_bars import AXIS_TITLES, BAND_TITLE, ChangeAxis, ChangeBar, ChangeBars
 from confman_tui.presentation.tables.terminal import Style, StyledLine, cell_width, padded, wrapped
@@ -27,69 +25,104 @@ _CENTRE = "│"
 _CUT_OFF_SLOWER = "◀"
 _CUT_OFF_FASTER = "▶"
 _GAP = "  "
-_ROOMY_ARM = 13
-"""Labels get shorter before an arm gets shorter than this."""
-_MIN_ARM = 9
-"""Columns of numbers are dropped before an arm gets shorter than this."""
+_ROOMY_ARM = 10
+"""Optional columns and the labels' reasons go before an arm gets shorter than this."""
+_MIN_ARM = 5
+"""All numbers go before an arm gets shorter than this."""
 _SHORTEST_ARM = 3
 _MAX_ARM = 30
-_MIN_NAME_WIDTH = 12
+_MIN_NAME_WIDTH = 18
+"""A name is cut further only if the arms are at their shortest."""
 _MIN_TICK_DISTANCE = 0.28
 """As a share of an arm."""
 _MAX_NAMED_ROWS = 3
 
 
-class _Labels(Enum):
-    """What stands right of each bar, from the longest form to the shortest."""
+class _Column(NamedTuple):
+    """A column of numbers."""
 
-    MEASURE_AND_WORDS = auto()
-    WORDS = auto()
-    MARK = auto()
+    title: str
+    cells: Sequence[str]
+
+    @property
+    def width(self) -> int:
+        """With the gap before it."""
+        return len(_GAP) + max(map(cell_width, (self.title, *self.cells)))
+
+    def text(self, row: int | None) -> str:
+        """Return a row's cell or, for None, the title."""
+        return padded(self.title if row is None else self.cells[row], self.width, align_right=True)
 
 
 class TextBars:
     """The lines of the picture in ``width`` cells: the `heading`, one for each of the `rows`, and the `legend`.
 
-    From left to right, a row has its name, its numbers, its bar, and the bar's label. As the width shrinks, first the
-    labels lose their words, then columns of numbers go, and last the names are cut."""
+    From left to right, a row has its name, its values before and after, its bar, the bar's label, and further columns.
+    As the width shrinks, first the optional columns go, then the reasons move to footnotes, then the other numbers go,
+    and last the names are cut."""
 
     def __init__(self, picture: ChangeBars, width: int) -> None:
         self._picture = picture
         self._axis = picture.axis
         self._width = width
-        self._value_width = max(cell_width(bar.value) for bar in picture.bars)
-        self._measure_width = max(cell_width(bar.measure) for bar in picture.bars)
-        self._labels = self._longest_labels_that_fit()
+        table = picture.numbers
+        self._names = [cells[0] for cells in table.rows]
+        whole_name = max(map(cell_width, (picture.measure_title, *self._names)))
+        self._name_width = min(whole_name, max(width // 3, _MIN_NAME_WIDTH))
+        self._values = [
+            _Column("before", [bar.before for bar in picture.bars]),
+            _Column("after", [bar.after for bar in picture.bars]),
+        ]
+        self._further = [
+            _Column(title, [cells[index] for cells in table.rows])
+            for index, title in enumerate(table.heading)
+            if title in picture.further_columns
+        ]
+        self._are_reasons_in_rows = not picture.has_one_reason
+        self._drop_what_has_no_room()
 
-        room_for_numbers_and_arms = width - self._label_width(self._labels) - len(_CENTRE)
-        min_arm = _MIN_ARM if self._labels is _Labels.MARK else _ROOMY_ARM
-        self._widths = _column_widths(picture, room_for_numbers_and_arms - 2 * min_arm, longest_name=width // 3)
-        self._indent = _total_width(self._widths)
+        self._arm = min(max(self._room_for_arms // 2, _SHORTEST_ARM), _ROOMY_ARM)
+        spare = self._room_for_arms - 2 * self._arm  # negative if the names must be cut further
+        self._name_width = min(whole_name, max(self._name_width + spare, 1))
+        self._arm = min(max(self._room_for_arms // 2, _SHORTEST_ARM), _MAX_ARM)
+
+    def _drop_what_has_no_room(self) -> None:
+        for title in self._picture.numbers.optional_columns:
+            if self._room_for_arms < 2 * _ROOMY_ARM:
+                self._further = [column for column in self._further if column.title != title]
+        if self._room_for_arms < 2 * _ROOMY_ARM:
+            self._are_reasons_in_rows = False
+        if self._room_for_arms < 2 * _MIN_ARM:
+            self._further = []
+        if self._room_for_arms < 2 * _MIN_ARM:
+            self._values = []
+
+    @property
+    def _indent(self) -> int:
         """Where the slower arm begins."""
-        room_for_arm = (room_for_numbers_and_arms - self._indent) // 2
-        self._arm = min(max(room_for_arm, _SHORTEST_ARM), _MAX_ARM)
+        return self._name_width + sum(column.width for column in self._values) + len(_GAP)
 
-    def _longest_labels_that_fit(self) -> _Labels:
-        columns = _column_widths(self._picture, self._width, longest_name=self._width // 3)
-        width_without_labels = _total_width(columns) + 2 * _ROOMY_ARM + len(_CENTRE)
-        for labels in _Labels:
-            if width_without_labels + self._label_width(labels) <= self._width:
-                return labels
-        return _Labels.MARK
+    @property
+    def _label_width(self) -> int:
+        return max(cell_width(self._label(bar)) for bar in self._picture.bars)
+
+    @property
+    def _room_for_arms(self) -> int:
+        further = sum(column.width for column in self._further)
+        return self._width - self._indent - len(_CENTRE) - self._label_width - further
 
     @property
     def heading(self) -> StyledLine:
         slower, centre, faster = AXIS_TITLES
-        if self._arm < len(faster) + len(centre):
-            titles = " " * self._arm + centre
+        if self._arm <= len(faster) + 1:
+            titles = (" " * self._arm + centre).ljust(2 * self._arm + len(_CENTRE))
         else:
             titles = slower.ljust(self._arm) + centre + faster.rjust(self._arm + 1 - len(centre))
-        return [(self._numbers(self._picture.numbers.heading) + titles, "dim")]
+        return [((self._beginning(None) + titles + self._ending(None, "")).rstrip(), "dim")]
 
     @property
     def rows(self) -> list[StyledLine]:
-        pairs = zip(self._picture.numbers.rows, self._picture.bars, strict=True)
-        return [self._row(cells, bar) for cells, bar in pairs]
+        return [self._row(row, bar) for row, bar in enumerate(self._picture.bars)]
 
     @property
     def spacer(self) -> StyledLine:
@@ -106,32 +139,20 @@ class TextBars:
             column = self._indent + self._arm + round(place * self._arm)
             label_start = column - (len(label) - 1) // 2
             scale = f"{scale} ".ljust(label_start) + label
-        lines: list[StyledLine] = [[(scale, "dim")]]
-        lines += [[(line, "dim")] for line in wrapped(self._hidden_measures_text(), self._width, hang="  ") if line]
+        lines: list[StyledLine] = []
+        if any(bar.value for bar in self._picture.bars):
+            lines.append([(scale, "dim")])
         for footnote in self._footnotes():
             lines += [[(line, "warn")] for line in wrapped(footnote, self._width, hang="  ")]
         return lines
 
-    def _hidden_measures_text(self) -> str:
-        """Say what the bars show if that differs between the rows, and their labels have no room for it."""
-        names_by_measure: dict[str, list[str]] = {}
-        for cells, bar in zip(self._picture.numbers.rows, self._picture.bars, strict=True):
-            if bar.value and bar.measure:
-                names_by_measure.setdefault(bar.measure, []).append(cells[0])
-        if self._labels is _Labels.MEASURE_AND_WORDS or len(names_by_measure) < 2:
-            return ""
-        usual = max(names_by_measure, key=lambda measure: len(names_by_measure[measure]))
-        others = [f"{', '.join(names)}: {measure}" for measure, names in names_by_measure.items() if measure != usual]
-        return "; ".join([f"bars: {usual}", *others])
-
     def _footnotes(self) -> Iterator[str]:
-        are_reasons_in_rows = self._labels is not _Labels.MARK and not self._picture.has_one_reason
-        if are_reasons_in_rows:
+        if self._are_reasons_in_rows:
             return
         names_by_reason: dict[tuple[str, str], list[str]] = {}
-        for cells, bar in zip(self._picture.numbers.rows, self._picture.bars, strict=True):
-            if bar.reason and bar.value:  # a row without a value has its reason in place of a bar
-                names_by_reason.setdefault((bar.mark, bar.reason), []).append(cells[0])
+        for name, bar in zip(self._names, self._picture.bars, strict=True):
+            if bar.reason and bar.words:  # a row without words has its reason in place of a bar
+                names_by_reason.setdefault((bar.mark, bar.reason), []).append(name)
         for (mark, reason), names in names_by_reason.items():
             if self._picture.has_one_reason:
                 rows = "all rows"
@@ -141,36 +162,31 @@ class TextBars:
                 rows = f"{len(names)} rows"
             yield f"{mark} {rows}: {reason}"
 
-    def _row(self, cells: Sequence[str], bar: ChangeBar) -> StyledLine:
-        numbers = self._numbers(cells)
-        if not bar.value:
+    def _row(self, row: int, bar: ChangeBar) -> StyledLine:
+        if not bar.words:
             reason = _shortened(f"{bar.mark} {bar.reason}".strip(), self._width - self._indent)
-            return [(numbers, "dim"), (reason, bar.tone)]
+            return [(self._beginning(row), "dim"), (reason, bar.tone)]
         drawn = _joined_by_style(_bar_cells(bar, self._axis, self._arm))
-        return [(numbers, "plain"), *drawn, *self._label(bar, self._labels)]
+        label = self._label(bar)
+        ending = self._ending(row, label).rstrip()
+        return [(self._beginning(row), "plain"), *drawn, (label, bar.tone), (ending, "dim")]
 
-    def _numbers(self, cells: Sequence[str]) -> str:
-        shown = (_shortened(cells[0], self._widths[0]), *cells[1:])
-        return "".join(padded(shown[index], size, align_right=index > 0) + _GAP for index, size in self._widths.items())
+    def _beginning(self, row: int | None) -> str:
+        """Return what stands left of a row's bar or, for None, the titles of that."""
+        name = self._picture.measure_title if row is None else self._names[row]
+        values = "".join(column.text(row) for column in self._values)
+        return padded(_shortened(name, self._name_width), self._name_width) + values + _GAP
 
-    def _label(self, bar: ChangeBar, labels: _Labels) -> StyledLine:
-        text = " " + padded(bar.value, self._value_width, align_right=True)
-        if bar.mark:
-            text += f" {bar.mark}"
-        words = bar.reason or bar.verdict
-        if words and labels is not _Labels.MARK and not self._picture.has_one_reason:
-            text += f" {words}"
-        if labels is _Labels.MEASURE_AND_WORDS:
-            return [(_GAP + padded(bar.measure, self._measure_width), "dim"), (text, bar.tone)]
-        return [(text, bar.tone)]
+    def _ending(self, row: int | None, label: str) -> str:
+        """Return what follows a row's label or, for None, the titles of that."""
+        padding = " " * (self._label_width - cell_width(label))
+        return padding + "".join(column.text(row) for column in self._further)
 
-    def _label_width(self, labels: _Labels) -> int:
-        """Return the width of the widest label in this form."""
-        widest = 0
-        for bar in self._picture.bars:
-            if bar.value:
-                widest = max(widest, sum(cell_width(text) for text, _ in self._label(bar, labels)))
-        return widest
+    def _label(self, bar: ChangeBar) -> str:
+        if not bar.words:
+            return ""
+        reason = bar.reason if self._are_reasons_in_rows else ""
+        return _GAP + " ".join(filter(None, (bar.words, bar.mark, reason)))
 
 
 def _joined_by_style(cells: StyledLine) -> StyledLine:
@@ -179,26 +195,6 @@ def _joined_by_style(cells: StyledLine) -> StyledLine:
     for style, neighbours in groupby(cells, itemgetter(1)):
         joined.append(("".join(glyph for glyph, _ in neighbours), style))
     return joined
-
-
-def _total_width(column_widths: Mapping[int, int]) -> int:
-    return sum(size + len(_GAP) for size in column_widths.values())
-
-
-def _column_widths(picture: ChangeBars, room: int, longest_name: int) -> dict[int, int]:
-    """Return the widths of the columns that fit, by their index. Column 0 has the rows' names. It is wider than
-    ``longest_name`` only if the other columns leave room to spare."""
-    table = picture.numbers
-    columns = zip(table.heading, *table.rows, strict=True)
-    widths = {index: max(map(cell_width, column)) for index, column in enumerate(columns)}
-    whole_name = widths[0]
-    widths[0] = min(whole_name, longest_name)
-    for title in table.optional_columns:
-        if title in table.heading and _total_width(widths) > room:
-            del widths[table.heading.index(title)]
-    spare = room - _total_width(widths)  # negative if the names must be cut further
-    widths[0] = min(whole_name, max(widths[0] + spare, _MIN_NAME_WIDTH))
-    return widths
 
 
 def _shortened(name: str, width: int) -> str:

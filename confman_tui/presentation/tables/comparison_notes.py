@@ -8,10 +8,10 @@ what differs from run to run. So the same brief note can apply to several rows, 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from itertools import chain
 
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
+from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
 from confman_tui.results.comparison.model import ComparisonNote, NoteRank, OldOrNew, RunComparison, Side
 from confman_tui.results.comparison.notes import POINTER_TO_AB
 from confman_tui.results.formatting import one_line
@@ -24,10 +24,7 @@ _TIME_FORMAT = "%m-%d %H:%M"
 def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] = ()) -> list[str]:
     """Return each note once, with where it applies and without run IDs; the most important first. ``omitted`` are the
     brief forms of the notes to leave out, because the overview's bar chart of the changes already shows them."""
-    rank_by_text = {
-        changed_timings_text(comparisons): NoteRank.NODE_TIMINGS,
-        _differences_text(comparisons): NoteRank.CLUSTER,
-    }
+    rank_by_text = {changed_timings_text(comparisons): NoteRank.NODE_TIMINGS}
     for note in _notes_of(comparisons):
         rank_by_text[note.brief] = min(note.rank, rank_by_text.get(note.brief, note.rank))
     texts = [text for text in rank_by_text if text and text not in omitted]
@@ -66,9 +63,15 @@ def _with_places(text: str, comparisons: Sequence[RunComparison]) -> str:
     return ": ".join(part for part in (where, text) if part)
 
 
-def _differences_text(comparisons: Sequence[RunComparison]) -> str:
-    differences = dict.fromkeys(chain.from_iterable(comparison.cluster_differences for comparison in comparisons))
-    return f"what differed: {'; '.join(differences)}" if differences else ""
+def differences_text(comparisons: Sequence[RunComparison]) -> str:
+    """Return a text such as ``what differed: round-trip time 0 → 10 ms``; empty if the clusters were alike."""
+    texts = []
+    for comparison in comparisons:
+        for kind, name, old, new in differing_properties(comparison.old.manifests, comparison.new.manifests):
+            if kind in (DifferenceKind.CLUSTER, DifferenceKind.BUILD):
+                before = old.removesuffix(" ms") if new.endswith(" ms") else old
+                texts.append(f"{name} {before} → {new}")
+    return f"what differed: {'; '.join(dict.fromkeys(texts))}" if texts else ""
 
 
 def notes_on_method(comparison: RunComparison) -> list[str]:

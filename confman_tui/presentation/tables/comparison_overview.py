@@ -61,6 +61,14 @@ def _titles_with_values(rows: Sequence[dict[str, str]]) -> list[str]:
     return [title for title in rows[0] if any(row[title] for row in rows)]
 
 
+def cells_of_part(comparison: RunComparison, part: str) -> dict[str, str]:
+    """Return the cells, by title, in which the ``reads`` or the ``writes`` of a mix differ from its whole row."""
+    cells = {f"{name} ms": _metric_cell(comparison.metric(f"{part}_{name}_us")) for name in ("p50", "p99")}
+    if part == "writes":  # the row above has the value of reads and writes together
+        cells |= dict.fromkeys(("req/s", _FAILED), "for both")
+    return cells
+
+
 def _had_failed_requests(comparison: RunComparison) -> bool:
     failed = comparison.metric(FAILURE_RATE.name)
     return failed is not None and (any(failed.old_values) or any(failed.new_values))

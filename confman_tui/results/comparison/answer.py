@@ -1,43 +1,37 @@
 """Words the answer to "did my change help?": in one line, for a whole comparison or for one of its rows.
 
-A comparison has a *row*, a `RunComparison`, for each scenario. With enough runs, a significance test gives each metric
-its verdict, and changes are worded in per cent. With few runs, a change gets a verdict only if it is outside the *noise
-band*, the range by which unchanged runs can differ, and is worded as a factor. A large slowdown can lack a verdict, for
-example because the machine was busy. It then *looks much worse*, and the answer names it too.
+Each scenario has a `RunComparison`, and a *row* for each of its `shown_changes`. The answer names only these changes,
+in the words of their rows. With enough runs, a significance test gives each metric its verdict, and small changes are
+worded in per cent. With few runs, a change gets a verdict only if it is outside the *noise band*, the range by which
+unchanged runs can differ, and is worded as a factor. A large slowdown can lack a verdict, for example because the
+machine was busy. It then *looks much worse*, and the answer names it too.
 
-``change.row``, in contrast, is the `MetricComparison` of one metric, in which ``better_side`` is set only with a
-verdict of better or worse. A change's ``speedup`` is above 1 if the new side is better. Its ``factor`` is the size of
-the change in either direction, and so at least 1.
+``change.row`` is the `MetricComparison` of one metric, in which ``better_side`` is set only with a verdict of better or
+worse. A change's ``speedup`` is above 1 if the new side is better. Its ``factor`` is the size of the change in either
+direction, and so at least 1.
 
-Examples: ``worse: throughput -12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change``.
+Examples: ``worse: p50 +12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change``.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import chain
 from math import floor, inf
 from typing import NamedTuple
 
 from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
-from confman_tui.results.comparison.model import (
-    ComparisonUnit,
-    ComparisonVerdict,
-    RunComparison,
-    SidesFlaw,
-    SpeedRatio,
-)
-from confman_tui.results.comparison.row_change import RowChange, changes_in, much_worse_changes, row_change
+from confman_tui.results.comparison.metrics import THROUGHPUT
+from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, RunComparison, SpeedRatio
+from confman_tui.results.comparison.row_change import RowChange, much_worse_changes, row_change, shown_changes
+from confman_tui.results.comparison.subjects import request_kind_of, subject_of
 from confman_tui.results.node_timings import TIMING_LABELS, timing_text
 
 _WORSE_AND_BETTER = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
 _NOTABLE_TIMING_FACTOR = 2.0
-_NO_VERDICT = "no verdict"
+NO_VERDICT = "no verdict"
 NO_CLEAR_CHANGE = "no clear change"
 _NOTABLY_WORSE_FACTOR = 2.0
-_PARTS_OF_MIX = ("reads_p50_us", "writes_p50_us")
 
 
 def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
@@ -65,7 +59,7 @@ def _answer(comparisons: Sequence[RunComparison]) -> str:
     if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
         verdict = _verdict_text(comparisons)
     elif harms:
-        verdict = _joined(": ", _NO_VERDICT, _much_worse_text(comparisons))
+        verdict = _joined(": ", NO_VERDICT, _much_worse_text(comparisons))
     else:
         verdict = _no_clear_change_text(comparisons)
     return f"{harms}; overall: {verdict}" if harms else verdict
@@ -85,13 +79,7 @@ def _lost_writes_text(comparisons: Sequence[RunComparison]) -> str:
 def _verdict_text(comparisons: Sequence[RunComparison]) -> str:
     """Word a verdict of better, worse or both, with the changes that it rests on."""
     verdict = words.overall_verdict(comparisons)
-    if _has_tested_verdict(comparisons):
-        texts = words.main_change_texts(comparisons)
-        names_several = len(comparisons) == 1 or verdict == words.MIXED_ANSWER
-        changes = ", ".join(texts if names_several else texts[:1])
-    else:
-        changes = _large_changes_text(_changes_outside_band(comparisons), of_several_rows=len(comparisons) > 1)
-
+    changes = _changes_text(comparisons)
     much_worse = _much_worse_text(comparisons)
     if much_worse and verdict == ComparisonVerdict.BETTER:
         return f"partly better: {_joined(', but ', changes, much_worse)}"
@@ -112,91 +100,90 @@ def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
     looking_worse = much_worse_changes(comparisons)
     if not looking_worse:
         return ""
-    worse = [change for change in _changes_outside_band(comparisons) if change.verdict is ComparisonVerdict.WORSE]
+    worse = [change for change in _changes_with_verdict(comparisons) if change.verdict is ComparisonVerdict.WORSE]
     if worse and worse[0].factor * _NOTABLY_WORSE_FACTOR >= looking_worse[0].factor:
         return ""
-    return _difference_text(looking_worse[0])
+    return _difference_text(looking_worse[0], comparisons)
 
 
-def _difference_text(change: RowChange) -> str:
+def _difference_text(change: RowChange, comparisons: Sequence[RunComparison]) -> str:
     """Word a change that looks much worse, such as ``read-1u looks 18× slower``."""
     title = change.comparison.title
-    if change.row.left_out is SidesFlaw.SLOWER_NODE:
+    if change.has_slower_node:
         return f"{title} has a much slower node"
-    if not _is_of_speed(change):
-        return f"{_subject_of(change)} {change_text(change)} in {title}"
-    if change.factor == inf:
+    if change.row.metric == THROUGHPUT and change.row.new == 0:
         return f"{title} has no success"
-    return f"{title} looks {change_text(change)}"
+    if not change.is_of_p50:
+        return (
+            f"{change.row.metric.label} looks {change_text(change)}{words.where_text(change.comparison, comparisons)}"
+        )
+    subject = f"{title} {change.part} look" if change.part else f"{title} looks"
+    return f"{subject} {change_text(change)}"
 
 
-def _has_tested_verdict(comparisons: Sequence[RunComparison]) -> bool:
-    """Return whether any metric is better or worse by a significance test, and not by its noise band."""
-    rows = chain.from_iterable(comparison.metrics for comparison in comparisons)
-    return any(row.better_side and row.band is None for row in rows)
-
-
-def _changes_outside_band(comparisons: Sequence[RunComparison]) -> list[RowChange]:
-    """Return the changes that have a verdict: worse before better, main metrics before others, and then the largest
+def _changes_with_verdict(comparisons: Sequence[RunComparison]) -> list[RowChange]:
+    """Return the rows that have a verdict: worse before better, main metrics before others, and then the largest
     first. Changes in failed requests are left out, since the answer has other words for them."""
     changes = []
     for comparison in comparisons:
-        changes += [change for change in changes_in(comparison) if change.row.better_side and not change.is_of_failures]
+        shown = shown_changes(comparison)
+        changes += [change for change in shown if change.row.better_side and not change.is_of_failures]
     changes.sort(key=lambda change: (change.verdict is ComparisonVerdict.BETTER, not change.is_main, -change.factor))
     return changes
 
 
-def _large_changes_text(changes: Sequence[RowChange], *, of_several_rows: bool) -> str:
-    """Name the first change and at most one more: a change in the opposite direction or, failing that, a change in the
-    speed of the other kind of request (reads or writes)."""
+def _changes_text(comparisons: Sequence[RunComparison]) -> str:
+    """Name the first change and at most one more, which is the first of these:
+
+    - a change in the opposite direction: ``writes are 3× slower, but reads are 10× as fast``;
+    - the p50 of the other kind of request: ``mixed reads are 17× slower, and writes 10×``;
+    - a p50 that the first subject does not cover: ``mixed writes are 7× slower, and write-10u 4×``.
+    """
+    changes = _changes_with_verdict(comparisons)
     if not changes:
         return ""
     first, *others = changes
-    subject = _subject_of(first)
-    verb = "are" if _is_of_speed(first) else "is"
-
-    opposite = next((change for change in others if change.verdict is not first.verdict), None)
-    if opposite is not None:
-        other_subject = _subject_of(opposite)
-        if other_subject == subject:
-            other_subject = opposite.comparison.title
-        return f"{subject} {verb} {change_text(first)}, {other_subject} {change_text(opposite)}"
-
-    up_to = "up to " if of_several_rows else ""
-    text = f"{subject} {verb} {up_to}{change_text(first)}"
+    text = _clause(first, comparisons)
     for change in others:
-        if _is_of_speed(change) and _subject_of(change) not in (subject, "requests"):
-            return f"{text}, {_subject_of(change)} {up_to}{change_text(change)}"
+        if change.verdict is not first.verdict:
+            return f"{text}, but {_clause(change, comparisons)}"
+
+    of_p50 = [change for change in others if change.is_of_p50]
+    of_other_kind = [change for change in of_p50 if request_kind_of(change) != request_kind_of(first)]
+    for change in [*of_other_kind, *of_p50]:
+        if _is_worded_as_speed(first) and _is_worded_as_speed(change):
+            subject = subject_of(change, comparisons)
+            if subject.name != subject_of(first, comparisons).name:
+                factor = exact_factor_text(change.factor, change.row.ratio)
+                return f"{text}, and {subject.name} {subject.up_to}{factor}"
+        elif change in of_other_kind or not first.is_of_p50:
+            return f"{text}, and {_clause(change, comparisons)}"
     return text
 
 
-def _is_of_speed(change: RowChange) -> bool:
-    return change.row.metric.name in SPEED_METRIC_NAMES
+def _is_worded_as_speed(change: RowChange) -> bool:
+    return change.is_of_p50 and not change.is_in_per_cent and change.factor < inf
 
 
-def _subject_of(change: RowChange) -> str:
-    """Return ``reads``, ``writes`` or ``requests`` for throughput and p50, and else the metric's label."""
-    metric = change.row.metric
-    if not _is_of_speed(change):
-        return metric.label
-    if metric.name in _PARTS_OF_MIX:
-        return metric.name.removesuffix("_p50_us")
-    runs = (*change.comparison.old.conditions, *change.comparison.new.conditions)
-    has_reads = any(run.reads_ok for run in runs)
-    has_writes = any(run.writes_ok for run in runs)
-    if has_reads == has_writes:
-        return "requests"
-    return "reads" if has_reads else "writes"
+def _clause(change: RowChange, comparisons: Sequence[RunComparison]) -> str:
+    """Return ``reads are 3× slower``, ``throughput is 3× lower in read-1u`` or, after a test, ``p50 +12.0 %``."""
+    if _is_worded_as_speed(change):
+        subject = subject_of(change, comparisons)
+        return f"{subject.name} {subject.verb} {subject.up_to}{change_text(change)}"
+    verb = "" if change.is_in_per_cent else " is"
+    return f"{change.row.metric.label}{verb} {change_text(change)}{words.where_text(change.comparison, comparisons)}"
 
 
 def change_text(change: RowChange) -> str:
-    """Return a text such as ``1.4× slower`` or ``3× as long``."""
+    """Return a text such as ``1.4× slower`` or ``3× as long`` or, for a small tested change, ``+12.0 %``."""
+    if change.is_in_per_cent:
+        return words.change_text(change.row)
     metric = change.row.metric
     has_risen = (change.speedup > 1) == metric.more_is_better
     if change.factor == inf:
         return "up from 0" if has_risen else "down to 0"
     factor = exact_factor_text(change.factor, change.row.ratio)
-    if _is_of_speed(change):
+    if change.is_of_p50:
         return f"{factor} {'slower' if change.speedup < 1 else 'as fast'}"
     if metric.unit in (ComparisonUnit.MICROSECONDS, ComparisonUnit.SECONDS):
         return f"{factor} {'as long' if has_risen else 'shorter'}"
@@ -214,7 +201,7 @@ def exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
 
 
 def factor_text(factor: float) -> str:
-    return f"{factor:,.0f}×" if factor >= 20 else f"{round(factor, 1):g}×"
+    return f"{factor:,.0f}×" if factor >= 10 else f"{round(factor, 1):g}×"
 
 
 class _TimingChange(NamedTuple):

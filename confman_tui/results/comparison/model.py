@@ -103,7 +103,6 @@ class NoteRank(IntEnum):
 
     SKIPPED_SUITE = auto()
     NODE_TIMINGS = auto()
-    CLUSTER = auto()
     HANDICAP = auto()
     FLAWED_RUN = auto()
     PACE = auto()

@@ -1,16 +1,17 @@
-"""Chooses the one change that stands for a scenario, in its bar and in the answer."""
+"""Chooses the changes that stand for a scenario. Each gets a row with a bar, and the answer names no others."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from math import inf, log
+from math import inf
 
 import msgspec
 
-from confman_tui.results.comparison.conditions import LARGE_FACTOR, Flaw
-from confman_tui.results.comparison.metrics import CAPACITY, FAILURE_RATE, SPEED_METRIC_NAMES
+from confman_tui.results.comparison.conditions import LARGE_FACTOR, Flaw, are_too_short
+from confman_tui.results.comparison.metrics import CAPACITY, FAILURE_RATE, SPEED_METRIC_NAMES, THROUGHPUT, is_of_speed
 from confman_tui.results.comparison.model import (
     WITHHELD_VERDICTS,
+    ComparisonUnit,
     ComparisonVerdict,
     MetricComparison,
     NoiseBand,
@@ -18,8 +19,12 @@ from confman_tui.results.comparison.model import (
     SidesFlaw,
     speedup_of,
 )
+from confman_tui.results.comparison.withheld import failing_side
 
 _MAIN_METRIC_NAMES = (*SPEED_METRIC_NAMES, CAPACITY.name, "without_writes_s")
+_P50_NAMES = ("p50_us", "reads_p50_us", "writes_p50_us")
+_USUAL_METRIC_NAMES = (_P50_NAMES, (CAPACITY.name,), (THROUGHPUT.name,), ("without_writes_s",))
+"""A scenario always shows the first of these that both sides have. A side without a success has no p50."""
 
 
 class RowChange(msgspec.Struct, frozen=True):
@@ -47,30 +52,90 @@ class RowChange(msgspec.Struct, frozen=True):
         return self.row.metric.name in _MAIN_METRIC_NAMES
 
     @property
+    def is_of_p50(self) -> bool:
+        return self.row.metric.name in _P50_NAMES
+
+    @property
     def is_of_failures(self) -> bool:
         """If so, ``speedup`` is the ratio of the shares of successful requests."""
         return self.row.metric.name == FAILURE_RATE.name
 
     @property
-    def looks_much_worse(self) -> bool:
-        """Whether it has no verdict, although single runs that differ so much would have one without any guard."""
-        if self.row.better_side or not self.is_main:
-            return False
-        return self.speedup <= 1 / LARGE_FACTOR or self.row.left_out is SidesFlaw.SLOWER_NODE
+    def part(self) -> str:
+        """``reads`` or ``writes`` for a latency of a scenario that has both; else empty."""
+        prefix = self.row.metric.name.partition("_")[0]
+        is_latency = self.row.metric.unit is ComparisonUnit.MICROSECONDS
+        return prefix if is_latency and prefix in ("reads", "writes") else ""
 
     @property
-    def reach(self) -> float:
-        """How far out it is on a logarithmic axis, on which the edge of its band is at 1."""
-        edge = LARGE_FACTOR
-        if self.band is not None:
-            edge = self.band.slower if self.speedup < 1 else self.band.faster
-        return log(self.factor) / log(edge)
+    def is_in_per_cent(self) -> bool:
+        """Whether it is better or worse by a significance test, and too small to read well as a factor."""
+        return self.row.better_side is not None and self.row.band is None and self.factor < LARGE_FACTOR
+
+    @property
+    def has_slower_node(self) -> bool:
+        """Whether the new side looks faster overall, while one of its nodes is much slower."""
+        return self.row.left_out is SidesFlaw.SLOWER_NODE
+
+    @property
+    def is_too_short(self) -> bool:
+        """Whether one hiccup can explain a change of any size, even if it was left out for another reason."""
+        if self.row.left_out is None or not is_of_speed(self.row.metric):
+            return False
+        return are_too_short(self.comparison.old.conditions, self.comparison.new.conditions)
+
+    @property
+    def looks_much_worse(self) -> bool:
+        """Whether it has no verdict, although single runs that differ so much would have one without any guard."""
+        if self.row.better_side or not self.is_main or self.is_too_short:
+            return False
+        return self.speedup <= 1 / LARGE_FACTOR or self.has_slower_node
+
+
+def shown_changes(comparison: RunComparison) -> list[RowChange]:
+    """Return the changes that get a row: the `usual_changes`, and then those that tell more.
+
+    - Another metric has a verdict that p50 lacks, as when only the tail is worse.
+    - It looks much worse than p50 does, with or without a verdict: p50 is 3× slower, but throughput 20× lower.
+    - One side had clearly more failed requests.
+
+    Of several such changes with one unit and verdict, such as p95 and p99, only the largest is returned.
+    """
+    usual = usual_changes(comparison)
+    further: dict[tuple[ComparisonUnit, str | None], RowChange] = {}
+    for change in sorted(changes_in(comparison), key=_rank, reverse=True):
+        is_notable = change.row.better_side or change.looks_much_worse
+        if change.is_of_failures or (is_notable and not any(_stands_for(shown, change) for shown in usual)):
+            further.setdefault((change.row.metric.unit, change.row.better_side), change)
+    return [*usual, *further.values()]
+
+
+def usual_changes(comparison: RunComparison) -> list[RowChange]:
+    """Return the change in p50, or one each for reads and writes; of a search the capacity, of a drill the downtime."""
+    changes = list(changes_in(comparison))
+    for names in _USUAL_METRIC_NAMES:
+        usual = [change for change in changes if change.row.metric.name in names]
+        if usual:
+            return usual
+    return []
+
+
+def _stands_for(shown: RowChange, other: RowChange) -> bool:
+    """Return whether the row of ``shown`` tells enough about ``other``, which has a verdict or looks much worse."""
+    if shown.row is other.row:
+        return True
+    if other.part not in ("", shown.part):
+        return False
+    if other.verdict is ComparisonVerdict.BETTER:
+        return shown.verdict is ComparisonVerdict.BETTER
+    is_as_bad = shown.verdict is ComparisonVerdict.WORSE or (shown.looks_much_worse and other.looks_much_worse)
+    return is_as_bad and other.speedup * LARGE_FACTOR > min(shown.speedup, 1.0)
 
 
 def row_change(comparison: RunComparison) -> RowChange | None:
-    """Return the change that is furthest out, relative to its band; None if no metric has a value on both sides. A
+    """Return the one of the `shown_changes` that needs attention most; None if no metric has a value on both sides. A
     worse one comes first, then one that looks much worse, then a better one."""
-    return max(changes_in(comparison), key=_rank, default=None)
+    return max(shown_changes(comparison), key=_rank, default=None)
 
 
 def much_worse_changes(comparisons: Sequence[RunComparison]) -> list[RowChange]:
@@ -80,13 +145,14 @@ def much_worse_changes(comparisons: Sequence[RunComparison]) -> list[RowChange]:
 
 
 def changes_in(comparison: RunComparison) -> Iterator[RowChange]:
-    """Yield the changes in the main metrics, and in any other that has a verdict."""
+    """Yield the changes in the main metrics, in any other that has a verdict, and in failures that clearly differ."""
     for row in comparison.metrics:
-        if row.old is None or row.new is None or not (row.better_side or row.metric.name in _MAIN_METRIC_NAMES):
+        if row.old is None or row.new is None:
             continue
         if row.metric.name == FAILURE_RATE.name:
-            yield RowChange(comparison, row, (1 - row.new) / (1 - row.old) if row.old < 1 else inf, None)
-        elif _sent_requests(comparison):
+            if failing_side(comparison.metrics):
+                yield RowChange(comparison, row, (1 - row.new) / (1 - row.old) if row.old < 1 else inf, None)
+        elif (row.better_side or row.metric.name in _MAIN_METRIC_NAMES) and _sent_requests(comparison):
             left_out = row.verdict if row.verdict in WITHHELD_VERDICTS else row.left_out
             # the word in JSON suggests failures, of which there may have been none
             why = "small sample" if left_out is Flaw.FEW_SUCCESSES else str(left_out or "")
@@ -112,6 +178,7 @@ def _rank(change: RowChange) -> tuple[float, ...]:
         change.looks_much_worse,
         change.verdict is ComparisonVerdict.BETTER,
         change.is_main,
+        not change.is_of_failures,
         not change.left_out,
-        change.reach,
+        change.factor,
     )

@@ -131,7 +131,7 @@ def _all_rows(comparisons: Sequence[RunComparison]) -> Iterable[MetricComparison
     return chain.from_iterable(comparison.metrics for comparison in comparisons)
 
 
-def _where_text(comparison: RunComparison, comparisons: Sequence[RunComparison]) -> str:
+def where_text(comparison: RunComparison, comparisons: Sequence[RunComparison]) -> str:
     """Name the scenario, unless it is the only one."""
     return f" in {comparison.title}" if len(comparisons) > 1 else ""
 
@@ -154,7 +154,7 @@ def more_failures_text(comparisons: Sequence[RunComparison]) -> str:
     largest = max(rises or falls, key=lambda candidate: abs(candidate.row.shift or 0.0))
     old, new = value_texts(largest.row)
     verb = "rose" if rises else "fell"
-    return f"failed requests {verb} from {old} to {new} %{_where_text(largest.comparison, comparisons)}"
+    return f"failed requests {verb} from {old} to {new} %{where_text(largest.comparison, comparisons)}"
 
 
 def main_change_texts(
@@ -168,7 +168,7 @@ def main_change_texts(
     better = []
     any_verdict = []
     for comparison, row in _headline_candidates(comparisons, matters):
-        text = f"{row.metric.label} {change_text(row)}{_where_text(comparison, comparisons)}"
+        text = f"{row.metric.label} {change_text(row)}{where_text(comparison, comparisons)}"
         if row.verdict is ComparisonVerdict.WORSE:
             worse.append(text)
         elif row.verdict is ComparisonVerdict.BETTER:

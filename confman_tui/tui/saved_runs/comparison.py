@@ -12,7 +12,7 @@ from textual.binding import Binding, BindingType
 from confman_tui.clients.node_names import short_names
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.elections.election import Election
-from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.comparisons import comparison_page, noise_section
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.tables.table import Table
 from confman_tui.storage.runs.loader import OpenedRun
@@ -41,7 +41,7 @@ class ComparisonDialog(ResultDialog):
         problems = tuple(problem for run in (*runs.old, *runs.new) for problem in run.problems)
         reset_key = cast(DialogHost, self.app).shown_key("put_back")
         page = comparison_page([runs.comparison], reset_key=reset_key, with_graphs=False)
-        self._page = replace(page, file_problems=problems)
+        self._page = replace(page, intro=(), file_problems=problems)
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
@@ -54,7 +54,7 @@ class ComparisonDialog(ResultDialog):
     def update_content(self) -> None:
         runs = self._runs
         _overview, differed, metrics, *others = self._page.sections
-        self.write("verdict", head_block(self._page), metrics)
+        self.write("verdict", head_block(self._page), noise_section([runs.comparison]), metrics)
         self.draw(self._graphs)
         elections = {"old": _elections_of(runs.old), "new": _elections_of(runs.new)}
         shown = [

@@ -72,7 +72,7 @@ def test_the_page_has_verdict_bars_table_graphs_and_differences_in_this_order(tm
 
 def test_the_ids_of_two_labels_are_two_sides(tmp_path):
     text = report(tmp_path, *two_labels(tmp_path), "--format", "markdown")
-    assert text.startswith("## **❌ worse: p50 +28.4 %, p99 +32.7 %**\n\nbefore → after")
+    assert text.startswith("## **❌ worse: p50 +28.4 %**\n\nbefore → after")
     assert text.count("| throughput req/s |") == 1
 
 
@@ -86,8 +86,8 @@ def test_another_load_needs_anyway(tmp_path):
 @pytest.mark.parametrize(
     ("state", "verdict"),
     [
-        ("passed", "**✅ better: p50 -50.6 %, p99 -49.0 %**"),
-        ("failed", "**⚠️ better: p50 -50.6 %, p99 -49.0 %; some runs failed**"),
+        ("passed", "**✅ better: p50 -50.6 %**"),
+        ("failed", "**⚠️ better: p50 -50.6 %; some runs failed**"),
     ],
 )
 def test_faster_runs_that_failed_are_not_shown_as_good(tmp_path, state, verdict):

@@ -118,21 +118,25 @@ def test_runs_that_are_not_comparable(tmp_path, changes, said):
 
 
 @pytest.mark.parametrize(
-    ("changes", "said"),
+    ("changes", "said", "shown"),
     [
-        ({"fsync": True}, "fsync: off against on"),
-        ({"election_timeout_ms": (150, 300)}, "election timeout: 1000-3000 ms against 150-300 ms"),
-        ({"server_version": "2"}, "server version: 1 against 2"),
-        ({"system": "etcd"}, "system: Confman against etcd"),
+        ({"fsync": True}, "fsync: off against on", "fsync off → on"),
+        (
+            {"election_timeout_ms": (150, 300)},
+            "election timeout: 1000-3000 ms against 150-300 ms",
+            "election timeout 1000-3000 → 150-300 ms",
+        ),
+        ({"server_version": "2"}, "server version: 1 against 2", "server version 1 → 2"),
+        ({"system": "etcd"}, "system: Confman against etcd", "system Confman → etcd"),
     ],
 )
-def test_a_difference_in_the_cluster_is_named_and_compared(tmp_path, changes, said):
+def test_a_difference_in_the_cluster_is_named_and_compared(tmp_path, changes, said, shown):
     before = ClusterInfo(nodes=NODES, demo=True, fsync=False, server_version="1", election_timeout_ms=(1000, 3000))
     old = keep(tmp_path, "old", cluster=before)
     new = keep(tmp_path, "new", cluster=msgspec.structs.replace(before, **changes))
     found = compare_runs([old], [new])
     assert (found.cluster_differences, found.not_comparable) == ((said,), ())
-    assert f"what differed: {said}" in comparison_text([found])
+    assert comparison_text([found]).splitlines()[1] == f"what differed: {shown}"
 
 
 def test_one_side_may_not_mix_clusters(tmp_path):

@@ -91,7 +91,7 @@ def test_two_first_suites_are_alike_and_a_second_one_may_be_faster():
         ("index-1", "better: reads are up to 3.3× as fast"),
         ("wait-2", "worse: writes are up to 8.3× slower"),
         ("apply-2", "worse: writes are up to 3.3× slower"),
-        ("often-2", "worse: writes are up to 3.9× slower"),
+        ("often-2", "worse: write-10u is 3.9× slower"),
     ],
 )
 def test_a_real_change_is_found_and_never_in_the_wrong_direction(suite, answer):
@@ -223,8 +223,8 @@ def test_more_failures_are_worse_unless_something_else_can_explain_them(old, new
 @pytest.mark.parametrize(
     ("reads", "answer"),
     [
-        ((180, 49), "partly better: writes are up to 9× as fast, but read-1u looks 20× slower"),
-        ((20, 1000), "better: writes are up to 9× as fast"),
+        ((180, 49), "partly better: writes are 9× as fast, but read-1u looks 18× slower"),
+        ((20, 1000), "better: writes are 9× as fast"),
     ],
 )
 def test_a_row_without_a_verdict_that_looks_much_worse_is_in_the_answer(reads, answer):
@@ -288,7 +288,7 @@ def test_a_fast_leader_does_not_hide_slow_followers(follower_us, text):
 def test_opposite_changes_are_both_named():
     reads = {"name": "read-10u", "totals": {"reads_ok": 1000, "writes_ok": 0}}
     compared = [compare_results(run(**reads), run(1, **reads)), compare_results(run(), run(30))]
-    assert overall_answer(compared) == "partly worse, partly better: writes are 3× slower, reads 10× as fast"
+    assert overall_answer(compared) == "partly worse, partly better: writes are 3× slower, but reads are 10× as fast"
 
 
 def test_one_outlier_among_a_few_runs_or_another_load_gives_no_verdict(tmp_path):

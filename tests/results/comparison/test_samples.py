@@ -88,11 +88,15 @@ def test_two_invocations_show_their_numbers_and_only_warn(tmp_path, capsys, how)
 
 @pytest.mark.parametrize(("how", "metric"), [({"slower": 1.7}, "throughput"), ({"tail": 4.0}, "p99")], ids=str)
 def test_a_change_beyond_the_margin_fails(tmp_path, capsys, how, metric):
-    assert main(repeated_labels(tmp_path, **how)) == 8
+    command = repeated_labels(tmp_path, **how)
+    assert main(command) == 8
     out, err = capsys.readouterr()
     assert out.startswith("worse: ")
-    assert f"noise: {3 if metric == 'p99' else 1.5}× for repeats" in out
     assert f"worse: write-10u: {metric}" in err
+    assert "noise: " not in out
+    assert main([*command, "--verbose"]) == 8
+    why_so_wide = "noise: write-10u p99 ms: 3× for repeats" if metric == "p99" else "noise: 1.5× for repeats"
+    assert why_so_wide in capsys.readouterr().out
 
 
 def test_overlapping_ranges_give_no_verdict_however_far_the_means_are_apart():

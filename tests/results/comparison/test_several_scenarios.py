@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.building.comparisons import comparison_page, noise_section
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.comparison.compare import compare_runs
@@ -42,19 +42,25 @@ def test_the_first_line_names_no_change_within_the_noise_and_the_bars_follow(tmp
     slower = dict(zip(NAMES, (1.2, 0.5, 0.6, 1.7, 1.0), strict=True))
     text = brief_text([compared(tmp_path, name, factor) for name, factor in slower.items()])
     headline, table, *_ = text.split("\n\n")
-    assert headline == "▲ no clear change · X or ab measures small changes"
-    heading, *rows = table.splitlines()[:6]
-    assert heading.split() == ["scenario", "req/s", "p50", "ms", "p99", "ms", "slower", "1×", "faster"]
+    assert headline.splitlines() == [
+        "▲ no clear change",
+        "these runs could show a change of 2.5×",
+        "run `confman-tui ab` to measure smaller ones",
+    ]
+    heading, *rows, legend = table.splitlines()
+    assert heading.split() == ["p50", "ms", "before", "after", "slower", "1×", "faster", "req/s"]
     assert [row.split()[0] for row in rows] == list(NAMES)
-    assert re.fullmatch(r"read-10u( +[\d.]+→[\d.]+){3} +░+█+│░+ +1.8×", rows[3])
-    assert table.endswith("bar of write-10u: p50 · noise: 2.5× for single runs")
+    assert re.fullmatch(r"read-10u( +[\d.]+){2} +░+█+│░+ +no clear change +[\d.]+→[\d.]+", rows[3])
+    assert legend.startswith("░ noise ")
     assert len(text.splitlines()) < 17
 
 
 def test_a_tested_scenario_has_its_verdict_in_its_row(tmp_path):
-    text = brief_text([compared(tmp_path, "write-1u", 1.0, turns=5), compared(tmp_path, "read-1u", 2.0, turns=5)])
-    assert re.search(r"(?m)^write-1u .*×\nread-1u .*█│.* 2.1× ✗$", text)
-    assert "bar of read-1u: throughput · noise: the test's 95 % interval, -" in text
+    comparisons = [compared(tmp_path, "write-1u", 1.0, turns=5), compared(tmp_path, "read-1u", 2.0, turns=5)]
+    text = brief_text(comparisons)
+    assert text.startswith("✗ worse: p50 +99.7 % in read-1u\n")
+    assert re.search(r"(?m)^write-1u .* no clear change .*\nread-1u .*█│.* \+99.7 % ✗ ", text)
+    assert noise_section(comparisons).table.notes[1].startswith("noise: read-1u: the test's 95 % interval, +")
 
 
 def test_a_tested_verdict_stands_if_the_slower_side_had_fewer_keys(tmp_path):

@@ -52,7 +52,7 @@ def test_a_failing_side_can_still_be_slower(tmp_path):
 @pytest.mark.parametrize(("before", "after"), [(0, 1), (100, 200)])
 def test_a_stray_failure_or_an_equal_share_takes_no_verdict(tmp_path, before, after):
     compared = compare_runs(side(tmp_path, 0, failures=before), side(tmp_path, 10, slower=0.5, failures=after))
-    assert overall_answer([compared]) == "better: p50 -49.6 %, p99 -49.6 %"
+    assert overall_answer([compared]) == "better: p50 -49.6 %"
 
 
 def test_an_experiment_names_the_failures_first_and_calls_nothing_better():

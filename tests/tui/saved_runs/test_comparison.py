@@ -86,12 +86,12 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         text = whole_text(board)
         assert "old: before, 4 runs" in text
         assert "new: after, 4 runs" in text
-        assert "✗ worse: writes are 1.5× slower" in text
+        assert "✗ worse: throughput is 1.5× lower" in text
         await board.press("o")
         await until((tmp_path / "report.html").exists, "the report written")
         page = (tmp_path / "report.html").read_text(encoding="utf-8")
         assert "<h2>before → after</h2>" in page
-        assert "✗ worse: writes are 1.5× slower" in page
+        assert "✗ worse: throughput is 1.5× lower" in page
 
 
 async def test_runs_that_are_not_comparable_are_marked_and_still_shown(tmp_path):

@@ -16,6 +16,7 @@ from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from confman_tui.tui.saved_runs.tasks import ReportPathDialog
 from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.forms import ExperimentForm
 from tests.support import screen_runs, screen_story
 from tests.support.screen import open_screen
 from tests.support.waiting import until
@@ -80,7 +81,7 @@ async def test_the_table_marks_what_the_comparison_calls_worse_until_the_earlier
 
 @pytest.mark.parametrize("size", [(80, 24), (200, 50)])
 async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_opens_the_comparison(tmp_path, size):
-    async with open_screen(tmp_path, size) as board:
+    async with open_screen(tmp_path, size, plan_experiment=pytest.fail) as board:
         await run_suite(board, keep_two_suites(tmp_path))
         await shows(board, "C compare")
         text = board.text()
@@ -89,13 +90,18 @@ async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_ope
 
         await board.press("C")
         await opened(board, ComparisonOverviewDialog)
+        await shows(board, "press X to measure smaller ones")
+        assert not any(words in board.text() for words in ("▸", "by percentile", "more keys"))
+        await board.press("X")
+        await opened(board, ExperimentForm)
+        await board.press("escape", "down")
         await shows(board, "latency of write-1u by percentile")
         await board.press("down")
         await shows(board, "▸ write-10u")
         await board.click_on("  read-1u  ")
         await shows(board, "latency of read-1u by percentile")
         await board.drawn()
-        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "█│░", "X or ab", "more keys on the old"))
+        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "█│░", "could show a change of"))
         assert board.app.screen.query_one(Box).max_scroll_y == 0
         await board.press("c")
         answer, _, heading, _, *rows = board.app.clipboard.splitlines()
@@ -105,6 +111,7 @@ async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_ope
         assert "&#" not in board.app.clipboard
         await board.press("enter")
         await shows(board, "old: 5 runs from")
+        assert "more keys on the old" in board.text()
         assert "throughput" in board.text(), "the full notes come after the numbers"
         await board.press("o")
         await opened(board, ReportPathDialog)
@@ -168,7 +175,7 @@ async def test_the_history_has_a_row_for_each_suite_and_acts_on_all_its_runs(tmp
         await shows(board, "▸ suite abc1234")
         await board.press("c")  # without a mark, with the one before
         await opened(board, ComparisonOverviewDialog)
-        await shows(board, "latency of write-1u by percentile")
+        await shows(board, "these runs could show a change of")
         await board.press("escape", "right")
         assert listed() == ["new-suite", *(result.run_id for result in new), "old-suite"]
         await board.press("left", "l", *"after", "enter")
