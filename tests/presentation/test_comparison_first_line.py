@@ -10,6 +10,8 @@ from hypothesis import strategies as st
 
 from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.comparisons import overview_page
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.renderers.text_bars import TextBars
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, cell_width
@@ -55,8 +57,9 @@ def compared(name, p50=1.0, *, writes=None, rps=1.0, p99=1.0, failed=0.0, lost=0
     return RunComparison(name, old, new, without_unproven_verdicts(rows, (), ()))
 
 
-FACTORS = st.one_of(st.sampled_from([1.0, 0.9, 1.1, 3.0, 1 / 3]), st.floats(-3.0, 7.0).map(lambda power: 2.7**power))
-USUAL = {"p50": FACTORS, "writes": FACTORS, "rps": FACTORS, "p99": FACTORS}
+P50_FACTORS = st.sampled_from([1.0, 0.9, 1.1, 2.0, 0.5, 3.1, 0.3, 16.8, 0.07, 1400.0])
+BEYOND_P50 = st.sampled_from([1.0, 1.3, 0.8, 4.0, 0.25])
+"""The other metrics usually move with p50, but not by the same factor."""
 RARE = [{"failed": 0.004}, {"failed": 0.3}, {"lost": 1200}, {"flaw": Flaw.BUSY_MACHINE}, {"counted_s": 0.2}]
 
 
@@ -65,8 +68,9 @@ def suites(draw):
     runs = draw(st.sampled_from(["single", "single", "repeats", "turns"]))
     comparisons = []
     for name in draw(st.lists(st.sampled_from(NAMES), min_size=1, unique=True)):
-        factors = draw(st.fixed_dictionaries({}, optional=USUAL))
-        comparisons.append(compared(name, runs=runs, **factors, **draw(st.sampled_from([{}] * 8 + RARE))))
+        p50 = draw(P50_FACTORS)
+        factors = {metric: p50 * draw(BEYOND_P50) for metric in ("writes", "rps", "p99")}
+        comparisons.append(compared(name, p50, runs=runs, **factors, **draw(st.sampled_from([{}] * 8 + RARE))))
     return comparisons
 
 
@@ -181,3 +185,12 @@ def test_without_a_verdict_it_says_what_the_runs_could_show_and_no_row_leads(run
     assert page.intro == (f"these runs could show a change of {size}", "run `confman-tui ab` to measure smaller ones")
     assert overview_bars(suite).leading_row is None
     assert overview_page([*suite, compared("read-10u", 3, runs=runs)]).intro == ()
+
+
+def test_a_report_has_the_first_lines_number_in_a_row_and_its_command_as_code():
+    html = render_html([overview_page([compared("read-1u", 1.2, runs="turns")])])
+    assert "worse: p50 +20.0 %" in html
+    assert 'class="change factor">+20.0 %<' in html
+    unchanged = overview_page([compared("read-1u")])
+    assert "run `confman-tui ab` to" in render_markdown([unchanged])
+    assert 'run <code class="command">confman-tui ab</code> to' in render_html([unchanged])

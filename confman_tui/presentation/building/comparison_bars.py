@@ -217,6 +217,8 @@ def _tone_of(change: RowChange) -> Tone:
 def _value_text(change: RowChange) -> str:
     if change.is_of_failures:
         return f"{words.value_texts(change.row)[1]} %"
+    if change.is_in_per_cent:
+        return change_text(change)
     if isfinite(change.factor):
         return exact_factor_text(change.factor, change.row.ratio)
     return "from 0" if change.row.old == 0 else "to 0"

@@ -83,7 +83,7 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
     blocks.append(escape_markdown(fitted.below))
     blocks += [f"> ⚠️ {escape_markdown(text)}" for text in page.file_problems]
     blocks.append(SEPARATOR.join(escape_markdown(words) for words in (title, *page.about, page.id) if words))
-    blocks += map(escape_markdown, page.intro)
+    blocks += map(_escape_sentence, page.intro)
 
     if head.tiles:
         blocks.append(_tiles_table(head.tiles))
