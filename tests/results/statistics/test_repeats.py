@@ -145,7 +145,7 @@ def test_saved_results_are_read_back(tmp_path):
     [
         ([100, 104, 96], [103, 101, 105], "req/s 3.0 % more, within the noise (± "),
         ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, not separated from drift"),
-        ([100, 101, 99], [200, 201, 199], "; better: reads are 2× as fast"),
+        ([100, 101, 99], [200, 201, 199], "; better: throughput is 2× as high"),
         ([100, 104, 96], [97], "req/s 3.0 % less, within the noise (± "),
         ([100], [103], "one run each can't distinguish such a difference from noise; --repeat measures the noise"),
     ],
@@ -199,7 +199,7 @@ def test_a_disturbed_run_and_a_quiet_one_are_not_compared(tmp_path, changes, dis
 def test_downtime_alone_takes_no_baseline_away(tmp_path):
     saved(replace(result_samples.run(30), outages=(Outage(result_samples.START, 0.3, 0.05),)), tmp_path)
     comparison = against_previous(result_samples.run(100), tmp_path).comparison
-    assert comparison.answer == "better: reads are 3.3× as fast"
+    assert comparison.answer == "better: throughput is 3.3× as high"
     assert [change.measure for change in comparison.changes if change.beyond_drift] == ["rps"]
 
 
