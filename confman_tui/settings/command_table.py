@@ -341,7 +341,7 @@ _ROWS = (
     ),
 )
 COMMANDS = {row.name: row for row in _ROWS}
-"""The rows by name, in the order of ``--help``."""
+"""The rows by name. `confman_tui.settings.help` groups them for ``--help``."""
 
 SUBCOMMANDS = {row.name: row.summary for row in _ROWS if row.words}
 ARGUMENT_USAGE = {row.name: row.arguments for row in _ROWS if row.arguments}

@@ -13,13 +13,17 @@ from confman_tui.settings.command_table import (
     AB,
     BENCH,
     CAPACITY,
+    CHECK,
     CLEAN,
     COMMANDS,
+    COMPARE,
     DEMO,
     DOCS,
     DRILL,
     EXPORT,
     HUNT,
+    REPLAY,
+    REPORT,
     RUNS,
     STATUS,
     SUBCOMMANDS,
@@ -133,6 +137,14 @@ _SHORT_HELP = {
     "pattern": "try only this pattern (repeatable), such as power-cuts",
     "entries": "key counts, such as 100,1000,5000",
 }
+_COMMAND_GROUPS = {
+    "commands that measure": (DRILL, CAPACITY, AB, HUNT, SWEEP),
+    "commands that observe": (STATUS, WATCH),
+    "commands for saved runs": (RUNS, COMPARE, REPORT, REPLAY, CHECK, EXPORT),
+}
+"""By heading, the usual ones first."""
+_OTHER_COMMANDS = {DOCS: "the manual", DEMO: "cluster only", CLEAN: "leftovers", WORKER: "load"}
+"""The short help has only one line for these, and so only a word or two for each."""
 _FLAG_WIDTH = 26
 
 
@@ -152,9 +164,8 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
         with formatter.section(name):
             formatter.write_dl([(f"{left:<{width}}", right) for left, right in rows], col_max=width)
     if not traits.words:
-        with formatter.section("commands"):
-            formatter.write_dl(list(SUBCOMMANDS.items()))
-        formatter.write("\nMore: help COMMAND, --help-all, --help-keys, --help-thresholds, --version\n")
+        _write_commands(formatter, is_short=bool(short))
+        formatter.write("More: help COMMAND, --help-all, --help-keys, --help-thresholds, --version\n")
         formatter.write("" if short else _environment_and_exit_codes_text())
     elif short:
         formatter.write(f"\nEvery flag: {PROGRAM} {command} --help-all")
@@ -163,12 +174,25 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
     return formatter.getvalue().rstrip()
 
 
+def _write_commands(formatter: click.HelpFormatter, *, is_short: bool) -> None:
+    groups = dict(_COMMAND_GROUPS)
+    if not is_short:
+        groups["other commands"] = tuple(_OTHER_COMMANDS)
+    width = max(map(len, SUBCOMMANDS))
+    for heading, commands in groups.items():
+        with formatter.section(heading):
+            formatter.write_dl([(f"{command:<{width}}", SUBCOMMANDS[command]) for command in commands])
+    formatter.write("\n")
+    if is_short:
+        others = ", ".join(f"{command} ({topic})" for command, topic in _OTHER_COMMANDS.items())
+        formatter.write(f"Also: {others}\n")
+
+
 def _write_introduction(formatter: click.HelpFormatter, command: str) -> None:
     traits = COMMANDS[command]
     if not traits.words:
         formatter.write_usage(PROGRAM, "[flags] [COMMAND]", prefix="usage: ")
         formatter.write(
-            "\n"
             "Benchmark Confman, etcd, Consul or Vault, and watch its elections under load.\n"
             f"Try the dashboard on a demo cluster:  {PROGRAM} --demo\n"
             f"Check your own cluster, read-only:    {PROGRAM} {STATUS} HOST:PORT\n"

@@ -170,6 +170,19 @@ def test_help_fits_40_lines_and_points_to_help_all(command, capsys, monkeypatch)
         assert (command or ["bench"])[0] in BY_NAME[flag.removeprefix("--")].commands
 
 
+def test_help_groups_the_commands_and_leaves_none_out(capsys):
+    short = help_of(["--help"], capsys)
+    assert re.findall(r"^commands (.*):\n  (\w+)", short, re.MULTILINE) == [
+        ("that measure", "drill"),
+        ("that observe", "status"),
+        ("for saved runs", "runs"),
+    ]
+    everything = help_of(["--help-all"], capsys)
+    for command, summary in SUBCOMMANDS.items():
+        assert summary in short or f" {command} (" in short
+        assert everything.count(f"  {command:<8}  {summary}\n") == 1
+
+
 @pytest.mark.parametrize(
     ("typed", "meant"),
     [("help", ""), ("help help", ""), ("help drill", "drill"), ("HELP Runs rm", "runs"), ("status help", "status")],
