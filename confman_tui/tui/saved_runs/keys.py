@@ -14,7 +14,7 @@ RUN_HISTORY_KEYS = KeyTable(
         Action("open", "enter", "open", "The run's details and graphs", _HEADING, 0),
         Action("steps", "right", "expand", "Show the runs of a suite, series or search; ← hides them", _HEADING, 1),
         Action("mark", "space", "mark", "Mark or unmark the run", _HEADING, 2),
-        Action("compare", "c", "compare", "Compare with the one before, or the two marked", _HEADING, 1),
+        Action("compare", "C,c", "compare", "Compare with the one before, or the two marked (also c)", _HEADING, 1),
         Action("replay", "p", "replay", "Replay the run under the cursor", _HEADING, 3),
         Action("label", "l", "label", "Give the run or suite a label", _HEADING, 3),
         Action("delete", "d", "delete", "Remove the marked runs, or the one under the cursor", _HEADING, 4),

@@ -15,6 +15,7 @@ from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs import reading
 from confman_tui.tui.saved_runs.history_screen import HistoryScreen
 from confman_tui.tui.saved_runs.listing import columns_for
+from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from confman_tui.tui.saved_runs.prompts import LabelDialog
 from confman_tui.tui.saved_runs.run_table import CHUNK_ROWS, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -356,3 +357,17 @@ async def test_a_search_is_one_row_that_the_arrows_open_and_close(tmp_path):
         assert screen.table.run_at_cursor.id == search.id
     widths = {column.title: cells for column, cells in columns_for(115, screen.table.listed_rows)}
     assert widths["scenario"] == len("▸ write-10u-capacity (2)")
+
+
+@pytest.mark.heavy
+async def test_the_dashboards_key_compares_here_too(tmp_path):
+    three(tmp_path)
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await opened(board, 3)
+        assert "C compare" in board.text()
+        await board.press("space", "space")
+        for key in ("C", "c"):
+            await board.press(key)
+            await until(lambda: isinstance(board.app.screen, ComparisonOverviewDialog), board.text)
+            await board.press("escape")
+            assert isinstance(board.app.screen, HistoryScreen)
