@@ -30,8 +30,8 @@ def test_p_gives_the_terminal_to_the_replay_and_takes_it_back(tmp_path):
         wait_for(lambda: screen.written.count(ENTERED_ALTERNATE_SCREEN) >= 2, screen.said)
         screen.press("q")
         wait_for(lambda: screen.written.count(ENTERED_ALTERNATE_SCREEN) >= 3, screen.said)
-        seen = len(screen.written)
-        wait_for(lambda: b"p replay" in screen.written[seen - 1 :], screen.said)
+        returned_at = screen.written.rindex(ENTERED_ALTERNATE_SCREEN)
+        wait_for(lambda: b"p replay" in screen.written[returned_at:], screen.said)
         screen.press(f"{ESCAPE}hq")  # the same key again would count as closing one view twice
         assert screen.wait_end() == 3, "no cluster was found"
         screen.wait_restored()
