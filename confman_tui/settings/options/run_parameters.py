@@ -33,7 +33,7 @@ class RunParameters:
         listed=True,
         initial=None,
         saved=Saved("users", "{:,}"),
-        editable=Editable("1, 10, 50: a series", "per scenario", "user_steps"),
+        editable=Editable("concurrent users", "per scenario", "user_steps"),
     )
     """The number of concurrent users; None if the scenario's default or ``user_steps`` applies."""
     rate: float | None = _option(
@@ -46,7 +46,7 @@ class RunParameters:
         listed=True,
         initial=None,
         saved=Saved("rate", "{:g} requests/s", if_unset="none"),
-        editable=Editable("req/s; 100, 200: a series", "closed loop", "rate_steps"),
+        editable=Editable("requests per second, in total", "closed loop", "rate_steps"),
     )
     duration_s: float | None = _option(
         "--duration TIME",
@@ -56,7 +56,7 @@ class RunParameters:
         short="-t",
         initial=None,
         saved=Saved(),
-        editable=Editable("such as 30 or 2m", "per scenario"),
+        editable=Editable("of each run, such as 30s or 2m", "per scenario"),
     )
     """The length of a run in seconds; None: the scenario's duration or, in a series of runs, ``step_s``."""
     count: int | None = _option(
@@ -79,7 +79,7 @@ class RunParameters:
         listed=True,
         initial=KB,
         saved=Saved("payload", "{:,} bytes"),
-        editable=Editable("10, 1KB, 1MB: a series", "1KB", "payload_steps", values.format_exact_size),
+        editable=Editable("size of a written value", "1KB", "payload_steps", values.format_exact_size),
     )
     """The size of a written value in bytes. If several sizes are run in turn, this is the first."""
     payload_kind: PayloadKind = _data_option(
@@ -130,7 +130,7 @@ class RunParameters:
         values.choice(tuple(Routing)),
         initial=None,
         saved=Saved("--routing"),
-        editable=Editable("round-robin, pinned", "healthy"),
+        editable=Editable("healthy, round-robin or pinned", "healthy"),
     )
     """How users choose a node; None: as the workload specifies, or else only healthy nodes."""
     keepalive_s: float = _option(
@@ -141,7 +141,7 @@ class RunParameters:
         f"{KEEPALIVE_S:g}s",
         initial=KEEPALIVE_S,
         saved=Saved("--keepalive", "{:g} s"),
-        editable=Editable("round-robin timeout, s", f"{KEEPALIVE_S:g}"),
+        editable=Editable("round-robin timeout, seconds", f"{KEEPALIVE_S:g}"),
     )
     """With round-robin or pinned routing: how long users keep using a node that does not respond."""
 

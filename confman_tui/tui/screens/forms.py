@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
 from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
 from textual.containers import Container, Horizontal
 from textual.content import Content
 from textual.widgets import Button, Input, Label, OptionList, Static
@@ -33,8 +34,7 @@ if TYPE_CHECKING:
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
 )
-_MIN_ROWS_FOR_SPACED_FIELDS = 24
-"""In a lower terminal, empty lines between the next runs' settings would push the buttons off the screen."""
+_KEYS_OF_FIELDS = (("↑ ↓", "field"), ("tab", ""), *ENTER_OR_ESCAPE)
 _DRILL_DESCRIPTIONS = {
     ROLLING_RESTART: "Each round restarts one member under write load, and waits until it has caught up and votes.",
     POWER_CUT: "Each round kills all nodes under write load, restarts them, and waits until all have caught up.",
@@ -44,6 +44,11 @@ _DRILL_DESCRIPTIONS = {
 class FormDialog(Dialog[Result]):
     """A form: a dialog with a text, validated fields and two buttons."""
 
+    # With priority, or a box that is too low for its form would scroll instead.
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("up", "move_to_field(-1)", "Previous field", show=False, priority=True),
+        Binding("down", "move_to_field(1)", "Next field", show=False, priority=True),
+    ]
     SUBMIT_LABEL = "start"
 
     def compose_field(self, name: str, value: str, hint: str, placeholder: str = "") -> ComposeResult:
@@ -68,6 +73,23 @@ class FormDialog(Dialog[Result]):
     def on_mount(self) -> None:
         self.query("OptionList, Input").first().focus()
 
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Leave the arrows to a form's list, and to the scrolling of a form with a single field."""
+        if action == "move_to_field":
+            return not self.query(OptionList) and len(self.query(Input)) > 1
+        return super().check_action(action, parameters)
+
+    def action_move_to_field(self, step: int) -> None:
+        """Focus the next or the previous field, in a circle; from a button, the first or the last one."""
+        fields = list(self.query(Input))
+        if isinstance(self.focused, Input):
+            fields[(fields.index(self.focused) + step) % len(fields)].focus()
+        else:
+            fields[0 if step > 0 else -1].focus()
+
+    def focus_wrong_field(self) -> None:
+        """Focus the field that `read_form` has refused, in a form that can tell which one that is."""
+
     def on_input_submitted(self) -> None:
         self._submit()
 
@@ -84,7 +106,10 @@ class FormDialog(Dialog[Result]):
         try:
             wanted = self.read_form()
         except (ValueError, UsageError) as error:
-            self.query_one("#wrong", Static).update(Content(f"▲ {error}"))
+            message = self.query_one("#wrong", Static)
+            message.update(Content(f"▲ {error}"))
+            self.focus_wrong_field()
+            self.call_after_refresh(message.scroll_visible, animate=False)
             return
         self.dismiss(wanted)
 
@@ -157,7 +182,12 @@ class OverridesDialog(FormDialog[Settings]):
         self._current_config = config
 
     def compose(self) -> ComposeResult:
-        with Box("settings of the next runs", (("tab", ""), *ENTER_OR_ESCAPE)):
+        with Box("settings of the next runs", _KEYS_OF_FIELDS):
+            yield Static(
+                "This starts no run. An empty field uses the default, shown in grey. "
+                "A list of users, rates or payloads, such as 1, 10, 50, runs a series.",
+                id="about",
+            )
             for parameter in EDITABLE_PARAMETERS:
                 assert parameter.editable is not None
                 text = self._current_config.form_text(parameter)
@@ -166,8 +196,17 @@ class OverridesDialog(FormDialog[Settings]):
                 )
             yield from self.compose_buttons()
 
-    def on_resize(self) -> None:
-        self.set_class(self.size.height < _MIN_ROWS_FOR_SPACED_FIELDS, "tight")
+    def on_input_changed(self) -> None:
+        self.query_one("#wrong", Static).update("")  # it was about the earlier text
+
+    def focus_wrong_field(self) -> None:
+        for parameter in EDITABLE_PARAMETERS:
+            field = self.query_one(f"#{parameter.name}", Input)
+            try:
+                parameter.field_values(field.value.strip() or None)
+            except ValueError:
+                field.focus()
+                return
 
     def read_form(self) -> Settings:
         return from_fields(self.field_texts())
@@ -231,7 +270,7 @@ class ExperimentForm(FormDialog["ExperimentPlan"]):
         self._plan_experiment, self._launch = plan_experiment, launch
 
     def compose(self) -> ComposeResult:
-        with Box("did my change help?", (("tab", ""), *ENTER_OR_ESCAPE)):
+        with Box("did my change help?", _KEYS_OF_FIELDS):
             about = "Cleans up, measures A and B in turn on new local clusters, and returns here."
             yield Static(about, id="about", markup=False)
             yield from self.compose_field("A", self._launch, "a build or a launch file", "the demo cluster")
@@ -257,7 +296,7 @@ class HuntForm(FormDialog["HuntPlan"]):
         self._launch = launch
 
     def compose(self) -> ComposeResult:
-        with Box("does it break a rule of Raft?", (("tab", ""), *ENTER_OR_ESCAPE)):
+        with Box("does it break a rule of Raft?", _KEYS_OF_FIELDS):
             about = "Cleans up, tries faults on new local clusters, and returns here."
             yield Static(about, id="about", markup=False)
             yield from self.compose_field("launch", self._launch, "a build or a launch file", "the demo cluster")
