@@ -72,7 +72,8 @@ async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_
         await board.emit(replace(story.configuration(), unsupported=NOT_ON_CONFMAN))
         await board.press("question_mark")
         await board.drawn()
-        title, *first = (line.strip("│ ▁▂▃▄▅▆▇") for line in board.lines()[1:-1])
+        title, *first = (line[:40].strip("│ ") for line in board.lines()[1:-1])
+        first = first[: first.index("In the panes")]
         assert title == "Start here"
         assert [line.split()[0] for line in first if line] == [*"aC2suzkrWe", "tab", "enter", *"tFhoq"]
         assert "d manual and glossary" in board.lines()[-1]

@@ -2,6 +2,7 @@
 
 import base64
 import re
+from collections import Counter
 from dataclasses import replace
 
 import pytest
@@ -522,15 +523,21 @@ async def test_x_removes_announced_leftovers(tmp_path):
 
 
 @pytest.mark.heavy
-async def test_help_names_every_key_once(tmp_path):
-    async with open_screen(tmp_path, (120, 60)) as board:
+@pytest.mark.parametrize("read_only", [False, True])
+async def test_help_names_every_key_once_and_the_symbols_on_one_screen(tmp_path, read_only):
+    async with open_screen(tmp_path, (120, 40), read_only=read_only) as board:
         await board.press("question_mark")
+        await board.drawn()
         assert isinstance(board.app.screen, HelpDialog)
-        shown = str(board.app.screen.query_one("#help-keys").render())
-        first_steps = dict(first_steps_of(board.app.state))
-        for action in ACTIONS:
-            assert (action.help in " ".join(shown.split())) == (action.id not in first_steps)
-        assert all(text in board.text() for text in first_steps.values())
+        assert board.app.screen.query_one(Box).max_scroll_y == 0
+        cells = [line[start : start + 37] for line in board.lines() for start in (2, 41, 80)]
+        keys = Counter(match[1] for cell in cells if (match := re.match(r"(\S+) +[A-Z][a-z]", cell)))
+        expected = Counter(board.app.shown_key(action.id) for action in ACTIONS)
+        expected["/"] += 1  # also a symbol
+        assert {key: keys[key] for key in expected} == expected
+        assert all(text in board.text() for _, text in first_steps_of(board.app.state))
+        assert re.search(r"░ +Write downtime", board.text())
+        assert "shift Hold and drag to select text" in board.text()
         await board.press("q")
         assert board.at_home()
 

@@ -81,7 +81,7 @@ async def test_the_rate_keys_are_in_help_and_palette(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("question_mark")
         assert isinstance(board.app.screen, HelpDialog)
-        assert "Raise the run's users, or its fixed rate" in str(board.app.screen.query_one("#help-keys").content)
+        assert "> Raise the users or rate" in str(board.app.screen.query_one("#help-keys").content)
         await board.press("escape", "o")
         await board.press(*"lower")
         await until(lambda: "Lower the run's users, or its fixed rate, by 10 %" in board.text(), "found by its name")

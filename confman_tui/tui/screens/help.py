@@ -1,22 +1,27 @@
-"""The help dialog: one screen of the keys that matter, and then the others."""
+"""The help dialog: the keys to start with, all other keys, and the graphs' symbols. It fits 120×40."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from typing import ClassVar, cast
 
-from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
 from textual.widgets import Static
 
-from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.keys.border import CLOSE
+from confman_tui.cluster.states import NodeState
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.presentation.graphs.gap_reasons import GapReason
+from confman_tui.tui.charts import marks
+from confman_tui.tui.charts.gaps import GAP_CELLS
+from confman_tui.tui.charts.lanes import PROBE_GLYPH
+from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS
+from confman_tui.tui.keys.border import CLOSE, border_line
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
+from confman_tui.tui.screens.help_columns import HelpEntry, HelpSection, help_lines
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import wrap
 
 FirstSteps = tuple[tuple[str, str], ...]
 """The keys that most people need, as (action ID, text)."""
@@ -25,35 +30,35 @@ _NEXT_PANE = "tab"
 """A key of the panes, which has no action."""
 _BENCHMARK_STEPS: FirstSteps = (
     ("suite", "Run the five default scenarios"),
-    ("compare", "Compare them with the last time"),
-    ("run.write-10u", "Run write-10u: ten users who write"),
+    ("compare", "Compare with the last time"),
+    ("run.write-10u", "Run write-10u: ten users write"),
     ("stop", "Stop the run"),
-    ("overrides", "Change the settings: users, rate, duration"),
+    ("overrides", "Set users, rate, duration"),
     ("capacity", "Find the cluster's limit"),
     _GAP,
-    ("kill", "Kill the leader, and watch the election"),
-    ("revive", "Restart it, and undo any other fault"),
-    ("election", "Open the election: who won, and why"),
-    ("drill", "Measure several elections in a drill"),
+    ("kill", "Kill the leader"),
+    ("revive", "Restart it; undo any fault"),
+    ("election", "Open the election: who won?"),
+    ("drill", "Measure elections in a drill"),
     _GAP,
-    (_NEXT_PANE, "Select a node, or go to the next pane"),
-    ("details", "Open the run, or the node: memory, CPU"),
-    ("graphs", "Show the next graph, or the table"),
+    (_NEXT_PANE, "Select a node; the next pane"),
+    ("details", "Open the run, or the node"),
+    ("graphs", "Next graph, or the table"),
     ("failures", "See why requests fail"),
-    ("history", "Open, replay or compare saved runs"),
+    ("history", "Open or compare saved runs"),
     ("palette", "Find any command by name"),
     ("quit", "Quit, and print the summary"),
 )
 _RUNNER_STEPS: FirstSteps = (
     ("rounds", "Show the result so far"),
     ("details", "Open the finished trial or sample that ↑ ↓ select"),
-    ("election", "Open the last election: who won, and why"),
-    ("stop", "Stop, and keep the result so far"),
+    ("election", "Open the election: who won?"),
+    ("stop", "Stop; keep the result so far"),
     ("quit", "The same, and quit"),
 )
 _WATCH_STEPS: FirstSteps = (
-    ("members", "Members, their health, and what to do"),
-    ("election", "Open the last election: who won, and why"),
+    ("members", "Members, health and advice"),
+    ("election", "Open the election: who won?"),
     ("filter", "Open or filter the events"),
     ("graphs", "Show the next graph"),
     ("back", "Go back in time"),
@@ -61,7 +66,7 @@ _WATCH_STEPS: FirstSteps = (
     ("zoom_in", "Show less time"),
     ("zoom_out", "Show more time"),
     ("hold", "Freeze the view"),
-    ("history", "Open, replay or compare saved runs"),
+    ("history", "Open or compare saved runs"),
     ("palette", "Find any command by name"),
     ("quit", "Quit, and print the verdict"),
 )
@@ -69,27 +74,75 @@ _REPLAY_STEPS: FirstSteps = (
     ("replay.pause", "Pause or resume"),
     ("replay.next", "Go to the next election"),
     ("replay.previous", "Go to the election before"),
-    ("election", "Open the election: who won, and why"),
+    ("election", "Open the election: who won?"),
     ("replay.back", "Go back by 5 s"),
     ("replay.forward", "Go forward by 5 s"),
     ("replay.slower", "Half the speed"),
     ("replay.faster", "Twice the speed"),
-    ("details", "Open the selected run or node (tab)"),
+    ("details", "Open the run, or the node"),
     ("graphs", "Show the next graph"),
     ("palette", "Find any command by name"),
     ("quit", "Leave the replay"),
 )
 
+_SHORT_TEXTS = {
+    **dict(_BENCHMARK_STEPS),
+    "workload": "Run a workload file or a preset",
+    "rate_down": "Lower the users or rate by 10 %",
+    "rate_up": "Raise the users or rate by 10 %",
+    "tier": "Choose how much data is seeded",
+    "sweep": "Measure at increasing key counts",
+    "experiment": "Compare two builds or settings",
+    "hunt": "Hunt for bugs with faults",
+    "put_back": "Reset to the seeded data",
+    "series": "Graphs of the last series",
+    "leftovers": "Remove an earlier run's leftovers",
+    "rounds": "Result of drill, hunt, experiment",
+    "pause": "Pause or resume the leader",
+    "isolate": "Cut the leader's Raft links",
+    "partition": "Cut the Raft link of two nodes",
+    "power_cut": "Kill all nodes at once",
+    "fault": "Fault on selected node or follower",
+    "revive": "Undo our faults",
+    "members": "Members, health and advice",
+    "demo": "Start the demo cluster",
+    "hold": "Freeze or resume the view",
+    "percentiles": "Show p95 and maximum latency",
+    "back": "Go back in time",
+    "filter": "Open or filter the events",
+    "logs": "Open the nodes' logs",
+    "search": "Search the logs or events",
+    "maximise": "Maximise a pane, or undo that",
+    "copy": "Copy the selected event",
+    "picture": "Save a screenshot (SVG)",
+    "theme": "Choose a theme",
+    "help": "This help",
+}
+"""For the dashboard's actions whose own text is too long for a column. The command palette shows that one."""
 _PANE_KEYS = (
-    ("tab", "The next pane; the last line has its keys"),
-    ("← →", "Select a node, or move the graphs' cursor"),
-    ("↑ ↓", "Select a run, round, trial or event"),
-    ("n N", "In an election: the next, the previous"),
-    ("esc", "Back: to all panes, to no selection, to the present"),
-    ("mouse", "A click selects, a second one opens"),
+    HelpEntry(_NEXT_PANE, "Go to the next pane"),
+    HelpEntry("← →", "Select a node, or a moment"),
+    HelpEntry("↑ ↓", "Select a run, round or event"),
+    HelpEntry("n N", "In an election: next, previous"),
+    HelpEntry("esc", "Back: all panes, no selection, the present"),
+    HelpEntry("click", "Select; a second one opens"),
+    HelpEntry("shift", "Hold and drag to select text"),
 )
-
-KEY_INDENT = 11
+_SYMBOLS = (
+    HelpEntry(f"{LANE_GLYPHS[NodeState.LEADER]} {LANE_GLYPHS[NodeState.FOLLOWER]}", "Leader, follower"),
+    HelpEntry(f"{LANE_GLYPHS[NodeState.REFUSED]} {LANE_GLYPHS[NodeState.SILENT]}", "Down, unresponsive"),
+    HelpEntry(LANE_GLYPHS[NodeState.FOLLOWER_OF_DEAD], "Follows a leader that is gone"),
+    HelpEntry(f"{FAULT_GLYPH} {FAULT_UNDONE_GLYPH}", "An injected fault, and its end"),
+    HelpEntry(f"{marks.FAULT_LINE} {marks.LEADER_LINE}", "Time of a fault, a new leader"),
+    HelpEntry(marks.CURSOR_LINE, "The moment that you point at"),
+    HelpEntry(marks.LOAD_CHANGE_GLYPH, "The users or the rate changed"),
+    HelpEntry(marks.DOWNTIME_GLYPH, "Write downtime, or no leader"),
+    HelpEntry(marks.STALL_GLYPH, "Client stall: users are waiting"),
+    HelpEntry(f"{CAUSE_GLYPHS[Cause.REFUSED]} {CAUSE_GLYPHS[Cause.RESET]}", "Requests refused, reset"),
+    HelpEntry(PROBE_GLYPH, "Only the probe wrote"),
+    HelpEntry(GAP_CELLS[GapReason.NO_LOAD][0], "No load; of a node: not ready"),
+    HelpEntry(GAP_CELLS[GapReason.NOT_OBSERVED][0], "Not observed"),
+)
 
 
 def first_steps_of(state: UiState) -> FirstSteps:
@@ -129,15 +182,8 @@ class HelpDialog(Dialog[None]):
         self._table = table
 
     def compose(self) -> ComposeResult:
-        keys = (("↑ ↓", "all keys"), ("d", "manual and glossary"), (self._copy_key, "copy"), CLOSE)
-        with Box("help", keys, wide=True, id="help-text"):
-            if self._first_steps:
-                yield Static(id="help-first", markup=False)
+        with Box("help", wide=True, id="help-text"):
             yield Static(id="help-keys", markup=False)
-
-    @property
-    def _copy_key(self) -> str:
-        return cast(DialogHost, self.app).shown_key("copy")
 
     def on_mount(self) -> None:
         self.app.clear_notifications()  # toasts would cover its first rows
@@ -147,71 +193,38 @@ class HelpDialog(Dialog[None]):
         self.call_after_refresh(self._render_help)
 
     def _render_help(self) -> None:
-        for pane in self.query_one(Box).query(Static):
-            columns = _DefinitionList(self.theme_styles, pane.content_size.width or 60, KEY_INDENT)
-            if pane.id == "help-first":
-                self._add_first_steps(columns)
-            else:
-                self._add_other_keys(columns)
-            pane.update(Content("\n").join(columns.lines))
+        box = self.query_one(Box)
+        pane = self.query_one("#help-keys", Static)
+        lines = help_lines(self._sections(), pane.content_size.width or 60, self.theme_styles)
+        pane.update(Content("\n").join(lines))
 
-    def _add_first_steps(self, columns: _DefinitionList) -> None:
-        columns.add_heading("Start here")
-        for action_id, text in self._first_steps:
-            if (action_id, text) == _GAP:
-                columns.add_gap()
-            elif action_id == _NEXT_PANE:
-                columns.add_entry(_NEXT_PANE, text, self.theme_styles.strong)
-            else:
-                self._add_key(columns, action_id, text)
+        keys = [("d", "manual and glossary"), (cast(DialogHost, self.app).shown_key("copy"), "copy"), CLOSE]
+        if len(lines) > self.size.height - box.gutter.height:
+            keys.insert(0, ("↑ ↓", "more"))
+        box.border_subtitle = border_line(keys)
 
-    def _add_other_keys(self, columns: _DefinitionList) -> None:
+    def _sections(self) -> list[HelpSection]:
+        sections = []
+        if self._first_steps:
+            sections.append(HelpSection("Start here", [self._entry(*step) for step in self._first_steps]))
         listed = {action_id for action_id, _ in self._first_steps}
-        section = ""
+        has_panes = "zoom_in" in self._table.by_id
+        if has_panes:
+            sections.append(HelpSection("In the panes", [entry for entry in _PANE_KEYS if entry.key not in listed]))
+
+        entries_by_heading: dict[str, list[HelpEntry]] = {}
         for action in self._actions:
-            if action.id in listed:
-                continue
-            if action.section != section:
-                section = action.section
-                columns.add_heading(section)
-            self._add_key(columns, action.id, action.help)
-        if "zoom_in" in self._table.by_id:
-            columns.add_heading("In the panes")
-            for keys, meaning in _PANE_KEYS:
-                if keys not in listed:
-                    columns.add_entry(keys, meaning, self.theme_styles.strong)
+            if action.id not in listed:
+                # another table may use the same ID for an action of its own
+                is_of_dashboard = action == DASHBOARD_KEYS.by_id.get(action.id)
+                text = _SHORT_TEXTS.get(action.id, action.help) if is_of_dashboard else action.help
+                entries_by_heading.setdefault(action.section, []).append(self._entry(action.id, text))
+        sections += [HelpSection(heading, entries) for heading, entries in entries_by_heading.items()]
 
-    def _add_key(self, columns: _DefinitionList, action: str, text: str) -> None:
-        if action in self._unavailable:
-            columns.add_entry(self._shown_key(action), text, self.theme_styles.disabled, self.theme_styles.disabled)
-        else:
-            columns.add_entry(self._shown_key(action), text, self.theme_styles.strong)
+        if has_panes:
+            sections.append(HelpSection("In the graphs", _SYMBOLS))
+        return sections
 
-
-class _DefinitionList:
-    """Builds help lines: headings, and entries with a key on the left and its wrapped text on the right."""
-
-    def __init__(self, theme: ThemeStyles, width: int, indent: int) -> None:
-        self._theme = theme
-        self._width = width
-        self._indent = indent
-        self.lines: list[Content] = []
-
-    def add_gap(self) -> None:
-        self.lines.append(Content(""))
-
-    def add_heading(self, text: str) -> None:
-        if self.lines:
-            self.add_gap()
-        self.lines.append(Content.assemble((text, f"bold {self._theme.accent}")))
-
-    def add_entry(self, left: str, right: str, style: str, right_style: str = "") -> None:
-        indent = self._indent
-        right_style = right_style or self._theme.text
-        if cell_len(left) + 3 > indent:
-            self.lines.append(Content.assemble("  ", (left, style)))
-            left = ""
-        texts = wrap(right, self._width - indent, 4)
-        pad = " " * (indent - 2 - cell_len(left))
-        self.lines.append(Content.assemble("  ", (left, style), pad, (texts[0] if texts else "", right_style)))
-        self.lines.extend(Content.assemble(" " * indent, (text, right_style)) for text in texts[1:])
+    def _entry(self, action_id: str, text: str) -> HelpEntry:
+        key = _NEXT_PANE if action_id == _NEXT_PANE else self._shown_key(action_id)
+        return HelpEntry(key, text, is_available=action_id not in self._unavailable)
