@@ -30,6 +30,7 @@ from confman_tui.tui.guards.app import GuardedApp
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap, leaving_keys_to
+from confman_tui.tui.keys.places import with_fixed_places
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
@@ -273,7 +274,9 @@ class BaseApp(GuardedApp):
         with self.batch_update():
             if Panes.TEXT in panes:
                 self._text_drawn_at = self.event_loop_time()
-                self.dashboard.show(shown, live, self.key_hints())
+                context = self.key_context()
+                hints = with_fixed_places(self.key_hints(), context, self.options.keymap, self.why_unavailable_in)
+                self.dashboard.show(shown, live, hints)
             if Panes.TIMELINE in panes:
                 self.dashboard.show_timeline(shown, axis)
             if Panes.HISTOGRAM in panes:

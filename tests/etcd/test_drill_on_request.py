@@ -25,7 +25,7 @@ def asked_about_a_drill(home, **variables):
         arguments = ["--nodes", ",".join(cluster.urls), "--users", "2", "--rate", "40"]
         program = TerminalProgram(arguments, home, NO_COLOR="1", **variables)
         try:
-            program.wait_shows("kill leader")
+            program.wait_shows("leads")
             program.wait_shows("nothing is written")
             program.press("e")
             program.wait_shows("rounds")

@@ -21,7 +21,7 @@ def test_the_killed_leader_is_started_as_it_ran_and_outlives_a_closed_terminal(t
         log = leader.folder / f"{leader.name}.log"
         program = TerminalProgram(["--nodes", ",".join(cluster.urls)], tmp_path, NO_COLOR="1")
         try:
-            program.wait_shows("kill leader")
+            program.wait_shows("leads")
             program.wait_shows("nothing is written")
             program.press("k")
             program.wait_shows("SIGKILL")

@@ -10,12 +10,14 @@ from itertools import takewhile
 from pathlib import Path
 from unittest.mock import patch
 
+from rich.color import Color
 from textual.pilot import Pilot
 
 from confman_tui.session.events import Event, Phase, PhaseChanged, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.charts.rendering.drawing import draw
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.start_options import UiOptions
@@ -120,6 +122,12 @@ class ScreenUnderTest:
     def text(self) -> str:
         """The screen as one text."""
         return "\n".join(self.lines())
+
+    def usable_keys(self) -> str:
+        """The last line of the screen without its dimmed keys."""
+        dimmed = Color.parse(ThemeStyles(self.app.current_theme.dark).disabled)
+        last_line = self.app.screen._compositor.render_strips()[-1]
+        return "".join(segment.text for segment in last_line if segment.style.color != dimmed)
 
     def toasts(self) -> list[str]:
         """What the notes over the screen say."""

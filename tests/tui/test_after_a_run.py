@@ -80,11 +80,11 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
 
 @pytest.mark.heavy
 async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path):
-    async with open_screen(tmp_path, found=False) as board:
+    async with open_screen(tmp_path, (140, 40), found=False) as board:
         await after(board, 60.0)
         said = "✓ write-10u passed · 1 election (killed by you) · 1.62 ± 0.05 s write downtime · 0 of 3,088"
         assert board.lines()[board.app.dashboard.verdict.region.y].strip().startswith(said)
-        assert all(key in board.lines()[-1] for key in ("enter details", "h history"))
+        assert all(key in board.usable_keys() for key in ("enter details", "h history"))
 
 
 @pytest.mark.heavy

@@ -213,7 +213,7 @@ async def test_faults_on_a_cluster_that_is_no_demo_need_the_flag(tmp_path):
 
 
 async def test_p_pauses_the_leader_and_resumes_it(tmp_path):
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, (200, 50)) as board:
         await board.press("p")
         await until(lambda: len(board.asked("cause_fault")) == 1, "the pause")
         await board.emit(
@@ -352,7 +352,7 @@ async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("size", [(60, 20), (120, 40)])
+@pytest.mark.parametrize("size", [(60, 20), (160, 40)])
 async def test_enter_opens_the_details_unless_a_node_or_an_event_is_selected(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         assert "enter details" not in board.text(), "nothing has run"
@@ -569,7 +569,7 @@ async def test_a_theme_is_chosen_by_name_and_remembered(tmp_path):
 
 async def test_keys_are_remapped_by_id_and_shown_so(tmp_path):
     async with open_screen(tmp_path, keymap={"kill": "f9", "run.write-1u": "z"}) as board:
-        assert "F9 kill leader" in board.text()
+        assert "F9 kill leader" in board.usable_keys()
         await board.press("k")
         assert board.asked("cause_fault") == []
         await board.press("z")
@@ -608,12 +608,12 @@ async def test_the_drills_key_is_back_once_a_killed_node_has_been_restarted(tmp_
         story = [event for _, event in screen_story.election_run(start)]
         await board.emit(*story, PhaseChanged(Phase.IDLE, start + 58))
         await board.drawn()
-        assert "e drill" not in board.lines()[-1]
+        assert "e drill" not in board.usable_keys()
         restart = Fault(FaultKind.RESTART, LEADER, start + 59)
         await board.emit(FaultCaused(restart), ClusterChanged(screen_story.view(start + 60, leader=1, term=7), 0.0))
         await board.drawn()
-        assert "e drill" in board.lines()[-1]
-        assert "k kill leader" in board.lines()[-1]
+        assert "e drill" in board.usable_keys()
+        assert "k kill leader" in board.usable_keys()
 
 
 def test_no_two_actions_share_a_key_and_none_needs_ctrl():
@@ -849,7 +849,7 @@ async def test_a_start_without_a_restart_command_is_confirmed_first(answer, call
     node = screen_story.NODES[0]
     async with open_screen(tmp_path) as board:
         await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS))
-        assert "k kill leader" in board.text()
+        assert "k kill leader" in board.usable_keys()
         await board.emit(FaultCaused(Fault(FaultKind.KILL, node, screen_story.START + 3)))
         board.session.undos = [FaultPlan(node, FaultKind.RESTART, True, "", commands=("as it ran: etcd --name a",))]
         board.session.calls.clear()

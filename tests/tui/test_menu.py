@@ -32,7 +32,7 @@ async def test_the_nodes_graphs_are_one_key_away_and_those_of_the_load_come_with
         await board.drawn()
         assert "ping: health check latency" in board.text()
         assert "throughput" not in board.text()
-        assert "a all" in board.lines()[-1], "without the menu, the key bar offers the runs"
+        assert "1–9 run" in board.usable_keys(), "without the menu, the key bar offers the runs"
         await board.press("t")
         await board.drawn()
         assert "all defaults" in board.text()

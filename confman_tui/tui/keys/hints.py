@@ -8,6 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from enum import Enum, auto
+
+from rich.cells import cell_len
 
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
@@ -85,6 +88,26 @@ def _label_for_view(action: str, context: KeyContext) -> str | None:
             return None
 
 
+def _short_label(action: str, context: KeyContext) -> str:
+    """Return the label for a bar with little room, or "" if the action has only one."""
+    match action:
+        case "election" | "fault":
+            return action
+        case "maximise" if not context.is_maximised:
+            return action
+        case "graphs" if not context.table_is_a_page:
+            return action
+        case _:
+            return ""
+
+
+class BarSide(Enum):
+    """The edge of the key bar from which a fixed place is counted."""
+
+    LEFT = auto()
+    RIGHT = auto()
+
+
 @dataclass(frozen=True, slots=True)
 class KeyHint:
     key: str
@@ -97,6 +120,15 @@ class KeyHint:
     """Textual's name of the key that a click presses, for a key that belongs to a pane and has no ``action``."""
     second: Action | None = None
     """In a pair such as ``< >``, the action of a click on the second key."""
+    short_label: str = ""
+    side: BarSide | None = None
+    """None if the entry has no fixed place."""
+    is_dimmed: bool = False
+    """Whether the key can't be used now. The tooltip then says why."""
+
+    @property
+    def width(self) -> int:
+        return cell_len(self.key) + 1 + cell_len(self.label)
 
 
 def _rank_now(action: Action, context: KeyContext) -> int:
@@ -185,7 +217,9 @@ def available_key_hints(
         group = group_by_action.get(action.id)
         if group is None:
             key = table.shown_key(action.id, keymap)
-            offered.append(KeyHint(key, key_bar_label(action, context), rank, action.id, action.help))
+            label = key_bar_label(action, context)
+            short_label = _short_label(action.id, context)
+            offered.append(KeyHint(key, label, rank, action.id, action.help, short_label=short_label))
         else:
             offered_groups.add(group)
             keys = [

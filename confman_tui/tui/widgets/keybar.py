@@ -1,4 +1,4 @@
-"""The key bar: the keys that are available now, each clickable and with a tooltip."""
+"""The key bar: a line or two of keys, each clickable and with a tooltip."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from textual.message import Message
 
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.hints import KeyHint
-from confman_tui.tui.text import GAP, fill_rows
+from confman_tui.tui.keys.places import PlacedHint, arrange_row, side_by_side
+from confman_tui.tui.text import fill_rows
 from confman_tui.tui.widgets.lines import Lines
 
 
@@ -32,28 +33,28 @@ class KeyBar(Lines):
     def show(self, hints: tuple[KeyHint, ...]) -> None:
         if hints != self._hints:
             self._hints = hints
+            self.set_class(any(hint.side is not None for hint in hints), "with-places")
             self.redraw()
 
     def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
-        rows = pack_rows(self._hints, width, height)
         self._click_areas = []
         lines = []
-        for number, row in enumerate(rows):
+        for number, row in enumerate(_arrange(self._hints, width, height)):
             spans: list[str | tuple[str, str]] = []
-            at = 0
-            for hint in row:
-                if spans:
-                    spans.append(GAP)
-                    at += len(GAP)
-                end = at + _hint_width(hint)
+            end = 0
+            for start, hint in row:
+                spans.append(" " * (start - end))
+                end = start + hint.width
                 if hint.second is not None:
                     key = hint.key.split()[-1]
-                    keys_end = at + cell_len(hint.key)
+                    keys_end = start + cell_len(hint.key)
                     second = KeyHint(key, hint.label, hint.rank, hint.second.id, hint.second.help)
                     self._click_areas.append((number, keys_end - cell_len(key), keys_end + 1, second))
-                self._click_areas.append((number, at, end, hint))
-                spans += [(hint.key, f"bold {theme.accent}"), (f" {hint.label}", theme.text)]
-                at = end
+                self._click_areas.append((number, start, end, hint))
+                if hint.is_dimmed:
+                    spans.append((f"{hint.key} {hint.label}", theme.disabled))
+                else:
+                    spans += [(hint.key, f"bold {theme.accent}"), (f" {hint.label}", theme.text)]
             lines.append(Content.assemble(*spans))
         return lines
 
@@ -80,16 +81,23 @@ class KeyBar(Lines):
         self.tooltip = None
 
 
-def _hint_width(hint: KeyHint) -> int:
-    return cell_len(hint.key) + 1 + cell_len(hint.label)
+def _arrange(hints: Sequence[KeyHint], width: int, height: int) -> list[list[PlacedHint]]:
+    """Return the rows of the bar. If it has fixed places and two rows, the places have the lower row to themselves."""
+    main_keys = [hint for hint in hints if hint.side is not None]
+    if not main_keys:
+        return [side_by_side(row) for row in pack_rows(hints, width, height)]
+    if height == 1:
+        return [arrange_row(hints, width)]
+    others = [hint for hint in hints if hint.side is None]
+    return [arrange_row(others, width), arrange_row(main_keys, width)]
 
 
 def pack_rows(hints: Sequence[KeyHint], width: int, height: int) -> list[list[KeyHint]]:
     """Arrange the entries in order in ``height`` rows of ``width`` cells, dropping the least important to fit."""
     chosen = list(hints)
     while chosen:
-        rows = fill_rows(chosen, width, _hint_width)
-        if len(rows) <= height and all(sum(map(_hint_width, row)) <= width for row in rows):
+        rows = fill_rows(chosen, width, lambda hint: hint.width)
+        if len(rows) <= height and all(hint.width <= width for hint in chosen):
             return rows
         chosen.remove(max(chosen, key=lambda hint: hint.rank))
     return []

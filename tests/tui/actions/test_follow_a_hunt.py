@@ -186,7 +186,7 @@ async def test_the_earlier_results_and_elections_open_after_a_hunt(tmp_path, ear
         await shows(board, "throughput")
         assert "no longer kept" not in board.text()
         await board.press("enter")
-        await shows(board, "C compare")
+        await shows(board, "C compare ·")
         await board.press("escape", "C")
         await until(lambda: isinstance(board.app.screen, ComparisonOverviewDialog))
         await board.press("escape", "escape")

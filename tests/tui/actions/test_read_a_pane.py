@@ -69,18 +69,18 @@ async def test_the_mouse_maximises_the_events(tmp_path):
 
 async def test_tab_reaches_each_pane_and_the_key_bar_follows(tmp_path):
     offered = ("f fault on :6100", "+ − zoom", "↑ ↓ select", "c copy line")
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, (200, 40)) as board:
         await board.after_a_run()
         for pane, key in zip(Pane, offered, strict=True):
             await board.click_on(f"tab {pane}")
             assert key in board.lines()[-1]
-            assert "kill leader" not in board.lines()[-1]
+            assert "pause leader" not in board.lines()[-1]
             await board.click_on(f"M maximise {pane}")
-            assert board.app.focused.region.size == (120, 36)
+            assert board.app.focused.region.size == (200, 36)
             await board.press("escape")
             assert board.app.dashboard.focused_pane is pane
         await board.click_on("esc back")
-        assert "k kill leader" in board.lines()[-1]
+        assert "p pause leader" in board.lines()[-1]
 
 
 async def test_rare_keys_are_not_in_the_key_bar_of_a_wide_screen(tmp_path):

@@ -92,7 +92,7 @@ async def test_graphs_and_verdict_follow_the_selection(folder, runs, size):
         await shows(board, "cluster · write-30u")
         assert board.at_home()
         await click(board, "✓ write-30u", board.app.dashboard.table)
-        await shows(board, "C compare")
+        await shows(board, "C compare ·")
 
 
 async def test_a_run_whose_graphs_are_gone_says_so(folder, runs):

@@ -56,10 +56,10 @@ async def press_and_preview(board, *keys):
 
 async def test_the_key_is_offered_with_the_first_election_and_opens_the_latest(tmp_path):
     async with open_screen(tmp_path, SMALL) as board:
-        assert "last election" not in board.text()
+        assert "W election" not in board.text()
         await board.emit(ElectionMeasured(FIRST), ElectionMeasured(SECOND))
         assert "W opens it" in board.lines()[-2]
-        assert "W last election" in board.lines()[-1]
+        assert "W election" in board.lines()[-1]
         await board.press("W")
         assert "Election 2 of 2" in board.text()
         await board.press("N", "N")

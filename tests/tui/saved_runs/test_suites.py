@@ -83,7 +83,7 @@ async def test_the_table_marks_what_the_comparison_calls_worse_until_the_earlier
 async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_opens_the_comparison(tmp_path, size):
     async with open_screen(tmp_path, size, plan_experiment=pytest.fail) as board:
         await run_suite(board, keep_two_suites(tmp_path))
-        await shows(board, "C compare")
+        await until(lambda: "C compare" in board.usable_keys(), board.text)
         text = board.text()
         assert not any(words in text for words in ("-20 %", "1,900", "compared", "worse")), text
         assert re.search(r"key +scenario .* p50 .* p99 ", text), text
