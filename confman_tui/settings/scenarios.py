@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, fields, replace
 from enum import StrEnum
 
@@ -178,6 +180,21 @@ def shown_run_name(name: str, users: int, rate: float | None, *, users_changed: 
     if users_changed or (rate is not None and with_users != name):
         return _USERS_SUFFIX.sub("", name)
     return with_users
+
+
+def distinct_run_names(names: Sequence[str], scenarios: Sequence[str]) -> list[str]:
+    """Return the runs' ``names``, each with the scenario that it is a run of if another scenario got that name too.
+
+    With 4 users, two scenarios are ``write-4u (write-1u)`` and ``write-4u (write-10u)``. With 10 users, they are
+    ``write-10u (write-1u)`` and ``write-10u``.
+    """
+    runs = list(zip(names, scenarios, strict=True))
+    scenarios_by_name = Counter(name for name, _ in set(runs))
+    distinct = []
+    for name, scenario in runs:
+        is_ambiguous = scenarios_by_name[name] > 1 and name != scenario
+        distinct.append(f"{name} ({scenario})" if is_ambiguous else name)
+    return distinct
 
 
 GROUPS: dict[str, tuple[str, ...]] = {

@@ -14,6 +14,7 @@ from confman_tui.tui.state.updates import apply
 from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.header_parts import writes_badge
 from tests.support import screen_story as story
+from tests.support.screen import open_screen
 
 SECOND = story.sample(story.START, 100)
 
@@ -46,3 +47,11 @@ def test_what_the_users_saw_is_shown_only_while_they_run(changes, badge, phase, 
         apply(state, event, SECOND.end)
     shown = writes_badge(Frame(state, History(), SECOND.end + age_s), ThemeStyles(True)).text.strip()
     assert shown == (badge if is_shown else "○ no write traffic")
+
+
+@pytest.mark.heavy
+async def test_a_narrow_header_still_has_the_changed_settings(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await board.emit(replace(story.configuration(), users=50, duration_s=4.0, warmup_s=2.0, repeat=3))
+        await board.drawn()
+        assert "50 users, 4 s" in board.lines()[0]

@@ -58,6 +58,7 @@ from confman_tui.results.timeline.repeated import each_incident_once
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 from confman_tui.settings.repeat_needs import RepeatNeed
+from confman_tui.settings.scenarios import distinct_run_names
 from confman_tui.wording.of_repeats import repeat_notes
 
 _BRIEF_EVENTS = 8
@@ -76,7 +77,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
     labels = labels or [result.name for result in results]
     if len(results) == 1:
         return _scenario_page(results[0], labels[0])
-    return _suite_page(results, labels)
+    return _suite_page(results, distinct_run_names(labels, [result.catalogue_name for result in results]))
 
 
 def _scenario_page(result: ScenarioResult, label: str) -> ResultPage:

@@ -102,7 +102,7 @@ class FaultActions(BaseApp):
             self.drill_plan = plan
             self._begin_drill(*plan)
 
-        self.ask(DrillDialog(tuple(kinds), *self.drill_plan), on_chosen)
+        self.ask(DrillDialog(tuple(kinds), *self.drill_plan, drill_warning(self.state.health)), on_chosen)
 
     def _begin_drill(self, kind: str, rounds: int) -> None:
         times = counted(rounds, "round", grouped=False)

@@ -26,6 +26,7 @@ from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 from confman_tui.tui.start_options import PlanExperiment, PlanHunt
+from confman_tui.tui.text import clean
 
 if TYPE_CHECKING:
     from confman_tui.ab.plan import ExperimentPlan
@@ -119,8 +120,9 @@ class DrillDialog(FormDialog[tuple[str, int]]):
 
     SUBMIT_LABEL = "start the drill"
 
-    def __init__(self, fault_kinds: tuple[str, ...], initial_kind: str, rounds: int) -> None:
+    def __init__(self, fault_kinds: tuple[str, ...], initial_kind: str, rounds: int, warning: str = "") -> None:
         super().__init__()
+        self._warning = warning
         self._kinds = fault_kinds
         self._initial_kind = initial_kind
         self._rounds = rounds
@@ -128,6 +130,8 @@ class DrillDialog(FormDialog[tuple[str, int]]):
     def compose(self) -> ComposeResult:
         with Box("drill", (("↑ ↓", "fault"), ("tab", "rounds"), *ENTER_OR_ESCAPE)):
             yield Static(id="about", markup=False)
+            if self._warning:
+                yield Static(Content.styled(f"▲ {clean(self._warning)}", f"bold {self.theme_styles.warn}"))
             width = max(map(len, self._kinds), default=0)
             yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_DESCRIPTIONS[kind]}")) for kind in self._kinds))
             yield from self.compose_field("rounds", str(self._rounds), "1 to 1000")

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from dataclasses import replace
 
 from confman_tui.session import events
+from confman_tui.settings.scenarios import distinct_run_names
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
@@ -20,15 +20,10 @@ _EventOfARun = (
 
 
 def distinct_name(row: Row, state: UiState) -> str:
-    """Return the row's name and, if another row has that name too, the scenario that it is a run of.
-
-    With 4 users, two scenarios are ``write-4u (write-1u)`` and ``write-4u (write-10u)``. With 10 users, they are
-    ``write-10u (write-1u)`` and ``write-10u``. No two rows are of the same scenario.
-    """
-    rows_by_name = Counter(shown.name for shown in state.shown_rows)
-    if rows_by_name[row.name] < 2 or row.name == row.scenario.name:
-        return row.name
-    return f"{row.name} ({clean(row.scenario.name)})"
+    """Return a name that no other row of the table has."""
+    rows = (row, *state.shown_rows)
+    names = distinct_run_names([each.name for each in rows], [clean(each.scenario.name, 60) for each in rows])
+    return names[0]
 
 
 def with_shown_name(event: events.Event, state: UiState) -> events.Event:

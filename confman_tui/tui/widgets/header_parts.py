@@ -34,7 +34,7 @@ from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, PartRank, clean
+from confman_tui.tui.text import Part, PartRank, clean, fit
 from confman_tui.tui.time_series.store import LOAD_PHASES
 
 TUI_LAG_LIMIT_S = 0.1
@@ -43,6 +43,7 @@ MAX_ACK_AGE_S = 1.5
 """Writes count as succeeding if the last acknowledgement is younger than this."""
 _MAX_ACK_AGE_WITHOUT_LEADER_S = 0.1
 """While no leader is known, writes count as waiting once the last acknowledgement is older than this."""
+_TERSE_SETTINGS_WIDTH = 30
 
 _PHASE_LABELS = {
     Phase.STARTING: "starting the nodes",
@@ -491,5 +492,8 @@ def cluster_summary(state: UiState, theme: ThemeStyles) -> list[Part]:
     if state.verbose or config.tier != DEFAULT_TIER or config.payload_bytes != KB:
         parts.append(_data_part(config, theme))
     if changed := _chosen_parameter_texts(config):
-        parts.append(Part(f"next runs: {', '.join(changed)}", theme.text, rank=PartRank.CONTEXT))
+        # a setting that changes every result outlasts the address, which the user has given
+        text = f"next runs: {', '.join(changed)}"
+        terse = (fit(f"next: {', '.join(changed)}", _TERSE_SETTINGS_WIDTH),)
+        parts.append(Part(text, theme.text, rank=PartRank.SECONDARY, terse=terse))
     return parts

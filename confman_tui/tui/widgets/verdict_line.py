@@ -14,9 +14,11 @@ from confman_tui.presentation.building.headline import headline_of, scenarios_he
 from confman_tui.presentation.page import Headline, HeadlineTopic
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
+from confman_tui.settings.scenarios import distinct_run_names
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.run_names import distinct_name
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
@@ -69,7 +71,8 @@ def batch_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
         return []
     whole = batch.ended_count == len(batch.names)
     outside = () if whole else [Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, "")]
-    labels = [result.shown_name for result in batch.results]
+    names = [result.shown_name for result in batch.results]
+    labels = distinct_run_names(names, [result.catalogue_name for result in batch.results])
     head = _headline(lambda: scenarios_headline(batch.results, outside, labels), *batch.results, whole)
     name = f"all {batch.ended_count} scenarios" if whole else f"{batch.ended_count} of {len(batch.names)} scenarios"
     if head.badge.reason:
@@ -128,7 +131,8 @@ def _selected_parts(frame: Frame, selected: Row | ListedStep, theme: ThemeStyles
     if selected is frame.state.drill_row:  # its load may have passed although the drill has not
         drill = frame.state.drill_ended
         return drill_progress_parts(frame.state, theme) if drill is None else _drill_parts(drill, selected.name, theme)
-    parts = [] if result is None else _run_parts(result, selected.name, theme)
+    name = distinct_name(selected, frame.state) if isinstance(selected, Row) else selected.name
+    parts = [] if result is None else _run_parts(result, name, theme)
     if isinstance(selected, ListedStep) and (selected.summary or not parts):
         text = clean(": ".join(filter(None, (selected.name, selected.summary))))
         shorter = tuple(fit(text, width) for width in _SUMMARY_WIDTHS)
