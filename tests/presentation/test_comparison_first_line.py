@@ -182,7 +182,10 @@ def test_without_a_verdict_it_says_what_the_runs_could_show_and_no_row_leads(run
     suite = [compared("write-1u", runs=runs), compared("read-1u", 1.005, runs=runs)]
     page = overview_page(suite)
     assert page.head.badge.text == "no clear change"
-    assert page.intro == (f"these runs could show a change of {size}", "run `confman-tui ab` to measure smaller ones")
+    assert page.intro == (
+        f"the smallest change that these runs could show: {size}",
+        "run `confman-tui ab` to measure smaller ones",
+    )
     assert overview_bars(suite).leading_row is None
     assert overview_page([*suite, compared("read-10u", 3, runs=runs)]).intro == ()
 

@@ -173,6 +173,7 @@ def fsyncs(*means_ms):
 @pytest.mark.parametrize(
     ("run", "said"),
     [
+        (run_with_p50s(1, 521, 521), "127.0.0.1:6300 was slow: p50 521 ms (the rest 1.00)"),
         (run_with_p50s(1, 1, 521), "127.0.0.1:6300 was slow: p50 521 ms (others 1.00)"),
         (run_with_p50s(1, 1, 521, node_metrics=fsyncs(1, 1, 250)), "(others 1.00) and fsync 250 ms (others 1.00)"),
         (run_with_p50s(9, 9, 9, node_metrics=fsyncs(1, 250, 1)), "127.0.0.1:6200 was slow: fsync 250 ms"),

@@ -74,7 +74,7 @@ def sensitivity_text(comparisons: Sequence[RunComparison]) -> str:
         size = f"about {ceil((max(tested_edges) - 1) * 100):,} %"
     else:
         return ""
-    return f"these runs could show a change of {size}"
+    return f"the smallest change that these runs could show: {size}"
 
 
 def band_texts(change: RowChange) -> list[str]:

@@ -88,24 +88,26 @@ def slow_node_notes(results: Sequence[ScenarioResult], labels: Sequence[str], na
                 found.append((", ".join(filter(None, (label, repeat))), slow))
     if found:
         where, slow = max(found, key=lambda pair: max(map(_excess_us, pair[1])))
-        yield Remark(SLOW_NODE, "note", "; ".join(_slow_node_text(node, names) for node in slow), where=where)
+        others = "others" if len(slow) == 1 else "the rest"  # a slow node is not compared with another slow one
+        texts = [_slow_node_text(node, names, others) for node in slow]
+        yield Remark(SLOW_NODE, "note", "; ".join(texts), where=where)
 
 
 def _excess_us(slow: SlowNode) -> float:
     return max(outlier.own_us - outlier.usual_us for outlier in (slow.p50, slow.fsync) if outlier is not None)
 
 
-def _slow_node_text(slow: SlowNode, names: NodeNames) -> str:
+def _slow_node_text(slow: SlowNode, names: NodeNames, others: str) -> str:
     times = []
     if slow.p50 is not None:
-        times.append(f"p50 {_against_others(slow.p50)}")
+        times.append(f"p50 {_against_others(slow.p50, others)}")
     if slow.fsync is not None:
-        times.append(f"fsync {_against_others(slow.fsync)}")
+        times.append(f"fsync {_against_others(slow.fsync, others)}")
     return f"{names.by_url.get(slow.node) or names.in_quoted_text(slow.node)} was slow: {name_list(times)}"
 
 
-def _against_others(outlier: Outlier) -> str:
-    return f"{milliseconds(outlier.own_us)} ms (others {milliseconds(outlier.usual_us)})"
+def _against_others(outlier: Outlier, others: str) -> str:
+    return f"{milliseconds(outlier.own_us)} ms ({others} {milliseconds(outlier.usual_us)})"
 
 
 def _unsaid_states(run: ScenarioResult, names: NodeNames) -> dict[str, str]:

@@ -25,6 +25,7 @@ from confman_tui.results.comparison.comparability import (
 )
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
+    THROUGHPUT,
     metrics_to_compare,
 )
 from confman_tui.results.comparison.model import (
@@ -128,6 +129,7 @@ def _compare_pooled(
         are_comparable=not (anyway and _obstacles(before, after)),
     )
     rows = _without_explained_verdicts(rows, before, after)
+    notes = _without_overruled_notes(notes, rows)
 
     omitted = omitted_percentiles_text(old, metrics)
     texts = [*(note.text for note in notes), omitted, too_few_samples_text(rows, old, new)]
@@ -152,6 +154,13 @@ def _use_one_rule_for_throughput(before: PooledSamples, after: PooledSamples) ->
     before.use_oldest_rule(as_saved)
     after.use_oldest_rule(as_saved)
     return earlier_rule.note_on_rule(as_saved, [*before.samples, *after.samples])
+
+
+def _without_overruled_notes(notes: list[ComparisonNote], rows: Sequence[MetricComparison]) -> list[ComparisonNote]:
+    """Drop the advice to ignore a paced throughput if that has a verdict: the cluster then set it on one side."""
+    if any(row.metric == THROUGHPUT and row.better_side for row in rows):
+        return [note for note in notes if note.rank is not NoteRank.PACE]
+    return notes
 
 
 def _without_explained_verdicts(

@@ -9,6 +9,7 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.histogram import LatencyCounts, encode
+from confman_tui.presentation.tables.comparison_overview import numbers_table
 from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
@@ -55,10 +56,18 @@ def test_five_runs_a_side_with_a_longer_tail(tmp_path):
     assert "the median shows no difference, the tail does" in summary_line(found)
 
 
+def test_a_p99_that_is_left_out_has_no_column(tmp_path):
+    found = compare_runs(runs(tmp_path, "old", [0]), runs(tmp_path, "new", [1]))
+    assert "p99 ms" in numbers_table([found]).heading
+    without_p99 = replace(found, metrics=tuple(row for row in found.metrics if "p99" not in row.metric.name))
+    assert "p99 ms" not in numbers_table([without_p99]).heading
+
+
 def test_the_other_way_round_it_is_better(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5), slower=1.3), runs(tmp_path, "new", range(10, 15)))
     assert {verdicts(found)[name] for name in ("rps", "p50_us", "p99_us")} == {"better"}
     assert not found.is_worse
+    assert not any("go by p50" in note for note in found.notes), "throughput has a verdict"
 
 
 def test_two_runs_say_by_how_much_and_that_they_are_too_few(tmp_path):

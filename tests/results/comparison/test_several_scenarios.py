@@ -44,7 +44,7 @@ def test_the_first_line_names_no_change_within_the_noise_and_the_bars_follow(tmp
     headline, table, *_ = text.split("\n\n")
     assert headline.splitlines() == [
         "▲ no clear change",
-        "these runs could show a change of 2.5×",
+        "the smallest change that these runs could show: 2.5×",
         "run `confman-tui ab` to measure smaller ones",
     ]
     heading, *rows, legend = table.splitlines()

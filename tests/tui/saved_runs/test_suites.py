@@ -91,7 +91,8 @@ async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_ope
         await board.press("C")
         await opened(board, ComparisonOverviewDialog)
         await shows(board, "press X to measure smaller ones")
-        assert not any(words in board.text() for words in ("▸", "by percentile", "more keys"))
+        assert not any(words in board.text() for words in ("by percentile", "more keys"))
+        assert not re.search(r"▸.*no clear change", board.text()), "no row is selected"
         await board.press("X")
         await opened(board, ExperimentForm)
         await board.press("escape", "down")
@@ -101,7 +102,7 @@ async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_ope
         await board.click_on("  read-1u  ")
         await shows(board, "latency of read-1u by percentile")
         await board.drawn()
-        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "█│░", "could show a change of"))
+        assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "█│░", "these runs could show"))
         assert board.app.screen.query_one(Box).max_scroll_y == 0
         await board.press("c")
         answer, _, heading, _, *rows = board.app.clipboard.splitlines()
@@ -175,7 +176,7 @@ async def test_the_history_has_a_row_for_each_suite_and_acts_on_all_its_runs(tmp
         await shows(board, "▸ suite abc1234")
         await board.press("c")  # without a mark, with the one before
         await opened(board, ComparisonOverviewDialog)
-        await shows(board, "these runs could show a change of")
+        await shows(board, "the smallest change that these runs could show")
         await board.press("escape", "right")
         assert listed() == ["new-suite", *(result.run_id for result in new), "old-suite"]
         await board.press("left", "l", *"after", "enter")
