@@ -55,6 +55,7 @@ _DISPLAY_LABELS: dict[str, str] = {
     Reason.THRESHOLD_FAILED: "threshold failed",
     Reason.THRESHOLD_UNKNOWN: "threshold without data",
     Reason.NOT_LINEARIZABLE: "not linearizable",
+    Reason.NODE_DOWN: "node not responding",
     Reason.NODE_LEFT_DOWN: "ended with a node down",
     Reason.WRITES_NOT_CHECKED: "writes not checked",
     Reason.PROGRAM_KILLED: "aborted",

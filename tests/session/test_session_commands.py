@@ -106,7 +106,7 @@ async def test_scenarios_wait_for_the_data_and_for_one_another(cluster):
         for _ in range(3):
             seen += await until(events, kind(ScenarioEnded))
     waiting = [(event.names, event.after) for event in all_of(RunDeferred, seen)]
-    assert waiting == [(("write-1u",), ""), (("read-1u", "write-1u"), ""), (("read-10u",), "the series")]
+    assert waiting == [(("write-1u",), ""), (("read-1u", "write-1u"), ""), (("read-10u",), "the running scenarios")]
     assert [event.name for event in all_of(ScenarioStarted, seen)] == ["read-1u", "write-1u", "read-10u"]
     assert not all_of(DeferredRunDropped, seen)
 

@@ -24,15 +24,33 @@ NAMES = [one.name for one in default_scenarios()]
 
 
 def banner(count=5, **first):
-    """The banner after so many of the default scenarios; ``first``: changes to the first one's result."""
+    return banner_of(state_after(count, **first))
+
+
+def banner_of(state):
+    return " · ".join(part.text for part in batch_parts(state, ThemeStyles(True)))
+
+
+def state_after(count, **first):
+    """The state after so many of the default scenarios; ``first``: changes to the first one's result."""
     state = initial_state(CATALOGUE)
     updates.queue_scenarios(state, NAMES)
     for name in NAMES[:count]:
+        updates.apply(state, ScenarioStarted(name, START, by_name(name).users, 15.0, 100, 1024), START)
         assert batch_parts(state, ThemeStyles(True)) == []
         result = screen_story.result(name, by_name(name).users, START, START + 15)
         updates.apply(state, ScenarioEnded(replace(result, **first) if name == NAMES[0] else result), START)
     updates.apply(state, PhaseChanged(Phase.IDLE, START), START)
-    return " · ".join(part.text for part in batch_parts(state, ThemeStyles(True)))
+    return state
+
+
+def test_the_verdict_of_all_stays_until_the_next_scenario_starts():
+    state = state_after(5)
+    updates.queue_scenarios(state, NAMES)
+    updates.apply(state, PhaseChanged(Phase.CLEANING, START), START)
+    assert banner_of(state).startswith("✓ all 5 scenarios passed")
+    updates.apply(state, ScenarioStarted(NAMES[0], START, 1, 15.0, 100, 1024), START)
+    assert banner_of(state) == ""
 
 
 def test_the_banner_has_the_elections_of_earlier_scenarios():

@@ -231,7 +231,7 @@ async def test_p_pauses_the_leader_and_resumes_it(tmp_path):
 async def test_i_isolates_the_leader_and_r_revives(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("r")
-        assert board.toasts() == ["No node is down, paused or isolated by us."]
+        assert board.toasts() == ["There is no injected fault to undo."]
         await board.press("i")
         await until(lambda: bool(board.asked("cause_fault")), "the fault")
         assert board.asked("cause_fault") == [("cause_fault", FaultKind.ISOLATE, LEADER)]
@@ -736,7 +736,7 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path):
             sample = SampleRecorded("drill", screen_story.sample(now, 200), screen_story.NODES[0], 6)
             await board.emit(PhaseChanged(Phase.DRILL, now), started, sample)
             rate = f"{screen_story.sample(now, 200).ok:.1f}"
-            assert ("▸ drill  " if size == (120, 40) else "▸ no failure yet · round 1") in board.text()
+            assert ("▸ drill  " if size == (120, 40) else "▸ no check failed · round 1") in board.text()
             assert rate in board.text()
             ended = replace(screen_story.result("drill", 10, now, now + 1), name="drill")
             await board.emit(ScenarioEnded(ended), PhaseChanged(Phase.IDLE, now + 1))

@@ -125,7 +125,7 @@ async def test_a_live_drill_has_its_verdict_so_far_and_its_rounds(tmp_path):
         await board.emit(
             events.PhaseChanged(events.Phase.DRILL, now), events.ScenarioStarted("drill", now, 10, None, 100, 1024)
         )
-        assert verdict_line(board) == "▸ drill: no failure so far · round 1 · lost writes: not checked yet"
+        assert verdict_line(board) == "▸ drill: no check has failed · round 1 · lost writes: not checked yet"
         await board.emit(*story.drill(now, rounds=4)[:2])
         assert verdict_line(board) == "✗ drill so far: downtime over the limit · 2/5 rounds · lost: not checked yet"
         await board.press("v")

@@ -69,7 +69,7 @@ class _RequestedScenarios:
         # A scenario that is "fresh" starts from the seeded data alone. In a suite, only the first does: the others run
         # on what it has written.
         fresh = [name for name in self.names if name not in self.suite[1:]]
-        title = self.names[0] if len(self.names) == 1 else "the series"
+        title = self.names[0] if len(self.names) == 1 else "the running scenarios"
         return Activity(title, partial(run_scenarios_in_turn, names=self.names, fresh=fresh, suite=self.suite))
 
 

@@ -42,7 +42,7 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.schedule import Schedule, ends_the_run
 from confman_tui.settings.request_count import conflict_with_faults
-from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target
+from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target, shown_run_name
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.previous_suite import PreviousSuite
 from confman_tui.workloads.data.space import QuotaSpace
@@ -108,8 +108,8 @@ async def _prepare_run(
     if leader is None or session.stopping():
         return None
     if cluster.monitor.fast_polling:
-        text = f"{scenario.name} starts in a few seconds"
-        session.notice(text, title=f"{scenario.name} starts shortly")
+        name = shown_run_name(scenario.name, session.settings.users or 0, session.settings.rate)
+        session.notice(f"{name} starts in a few seconds", title=f"{name} starts shortly")
         await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     plan = plan_for(session, scenario, step)
     run = await new_run(session, plan, step, schedule_of(session, plan, step))

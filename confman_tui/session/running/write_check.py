@@ -39,7 +39,7 @@ async def verify_run(
     write_count = log.read_back_write_count() + sum(map(len, seeds.values()))
     tier_value_bytes = run.plan.seeded_bytes if seeds.keys() & run.plan.namespaces else 0
     if settings.verify.mode != "off" and write_count:
-        await read_back.begin(f"{write_count} writes")
+        await read_back.begin(f"{write_count:,} writes, failed ones too")
     reader = read_back.replicas
     sources = read_back.sources
     verification = await verify(

@@ -12,9 +12,6 @@ from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.time_series.store import ActivityPeriod
 
-_MIN_MS = 5.0
-"""The upper bound of the metrics' smallest histogram bucket; shorter durations are drawn at this height."""
-
 
 class HealthPlot(TimePlot):
     """A line per node: each second's slowest health check, in milliseconds on a logarithmic axis."""
@@ -48,13 +45,14 @@ class HeartbeatPlot(TimePlot):
             all_periods += periods
         has_p99 = any(activity.flushes.p99_ms or activity.heartbeats.p99_ms for _, _, activity in all_periods)
         suffix = " p99" if has_p99 else ""
+        bound = "" if has_p99 else " ≤"  # a histogram tells only in which bucket the slowest lies
 
         lines = []
         for place, (node, periods) in enumerate(periods_by_node.items()):
-            name = f"fsync{suffix} {view.names(node)}"
+            name = f"fsync{suffix} {view.names(node)}{bound}"
             lines.append(Series(name, member_role(place), _peaks_ms(periods, "flushes", grid)))
         # the heartbeats last, so that no fsync line hides them
-        lines.append(Series(f"heartbeat{suffix}", "good", _peaks_ms(all_periods, "heartbeats", grid)))
+        lines.append(Series(f"heartbeat{suffix}{bound}", "good", _peaks_ms(all_periods, "heartbeats", grid)))
 
         gaps = gaps_while_idle(view, lines, ((since, until) for since, until, _ in all_periods))
         return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True, gaps=gaps)
@@ -77,5 +75,5 @@ def _peaks_ms(periods: Iterable[ActivityPeriod], field: Literal["flushes", "hear
     for since, until, activity in periods:
         durations = getattr(activity, field)
         if durations.count:
-            peaks.append((since, until, max(durations.peak_ms, _MIN_MS)))
+            peaks.append((since, until, durations.peak_ms))
     return grid.peaks(peaks)

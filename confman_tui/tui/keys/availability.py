@@ -307,7 +307,7 @@ def _why_fault_action_unavailable(action: str, state: UiState, selected_node: st
 def _why_nothing_to_undo(state: UiState) -> str | None:
     faulty = state.nodes_with_fault(*ALL_FAULTS)
     if not faulty:
-        return "No node is down, paused or isolated by us."
+        return "There is no injected fault to undo."
     if not all(state.why_no_restart.get(node) for node in faulty):
         return None
     return f"{state.names(faulty[0])} can't be started from here: {state.why_no_restart[faulty[0]]}."

@@ -152,6 +152,8 @@ class NodeValues:
                 problem = _PROBLEM_BY_METRIC.get(metric.name)
                 is_problem = metric.is_trouble or (problem is not None and self._has_problem(problem))
                 text = metric.format(value)
+                if metric.is_trouble:
+                    text += " so far"  # since this program began, also before the node's restarts
                 if problem is Problem.SLOW_FSYNC and self.member is not None:
                     text += fsync_period_text(self.member.fsync_period_s)
                 yield self._cell(metric.label, text, is_problem=is_problem)

@@ -31,7 +31,7 @@ _NEXT_PANE = "tab"
 _BENCHMARK_STEPS: FirstSteps = (
     ("suite", "Run the five default scenarios"),
     ("compare", "Compare with the last time"),
-    ("run.write-10u", "Run write-10u: ten users write"),
+    ("run.write-10u", "Run write-10u, a write load"),
     ("stop", "Stop the run"),
     ("overrides", "Set users, rate, duration"),
     ("capacity", "Find the cluster's limit"),

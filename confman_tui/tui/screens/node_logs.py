@@ -135,6 +135,7 @@ class NodeLogsDialog(Dialog[None]):
         self._node = node
         self._search = SearchField(opened=searching)
         self._matches_at_lower_levels = 0
+        self._searched_since: float | None = None
         self._kept_apart: NodeLogLine | None = None
         self._listed: object = None
         self._followed_moment: float | None = None
@@ -188,6 +189,7 @@ class NodeLogsDialog(Dialog[None]):
             lines = [line for line in lines if line.node == self._node]
         if not self._search.value:
             return lines
+        self._searched_since = lines[0].at if lines else None
         lower_lines = (line for line in lines if line.rank < lowest_rank)
         self._matches_at_lower_levels = sum(self._search.matches(line.text) for line in lower_lines)
         return [line for line in lines if line.rank >= lowest_rank]
@@ -240,6 +242,8 @@ class NodeLogsDialog(Dialog[None]):
         text = f"{self._search.title_text}: {numbers.counted(found, 'line', grouped=False)}"
         if self._matches_at_lower_levels:
             text += f", {self._matches_at_lower_levels:,} more at lower levels"
+        if self._searched_since is not None:  # a node's file may have older lines
+            text += f", since {numbers.time_of_day(self._searched_since, 0)}"
         return text
 
     def action_search(self) -> None:

@@ -19,6 +19,7 @@ from confman_tui.results.pacing import THINK_TIME, pacer_of
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
+from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload, shown_run_name
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
@@ -70,6 +71,7 @@ class Row:
     recent_latencies: deque[LatencyBuckets] = field(default_factory=lambda: deque(maxlen=LIVE_HISTOGRAM_WINDOW_S))
     result: ScenarioResult | None = None
     verdict: Verdict | None = None
+    next_runs: NextRuns = field(default_factory=NextRuns)
     mark: ComparisonMark | None = None
     pacer: str = ""
     """What set the finished run's throughput; see `pacer_of`."""
@@ -151,11 +153,18 @@ class Row:
     def name(self) -> str:
         """The name of the row's run, or of its scenario until that runs."""
         run = self.result or self.start_event
-        if run is None or self.status is RowStatus.QUEUED:
+        if self.status is RowStatus.QUEUED:
+            return self.next_name
+        if run is None:
             return self.scenario.name
         if self.changed_users is not None:
             return clean(shown_run_name(run.name, run.users, run.rate, users_changed=True), 60)
         return clean(run.shown_name, 60)
+
+    @property
+    def next_name(self) -> str:
+        """The name that the scenario's next run gets with the present settings."""
+        return shown_run_name(self.scenario.name, self.next_runs.users or 0, self.next_runs.rate)
 
     @property
     def span(self) -> tuple[float, float] | None:

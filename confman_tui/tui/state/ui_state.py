@@ -150,6 +150,8 @@ class UiState:
     drill_ended: DrillResult | None = None
     """The last drill's verdict; None while one runs."""
     batch: Batch = field(default_factory=Batch)
+    next_batch: Batch | None = None
+    """Replaces ``batch`` when its first scenario starts. Until then, the verdict of ``batch`` is shown."""
     last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""
     verdict_at: float = 0.0

@@ -85,7 +85,7 @@ MAX_ELECTIONS = 500
 def queue_scenarios(state: UiState, names: Sequence[str]) -> None:
     """Replace the queue with these scenarios, as a new batch, and mark their table rows as queued."""
     state.queued_scenarios = [name for name in names if name in state.rows]
-    state.batch = Batch(tuple(names))
+    state.next_batch = Batch(tuple(names))
     _mark_rows_queued(state, names)
 
 
@@ -139,6 +139,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.verdict_at = max(now, event.result.outcome.ended)
     _apply_event(state, event)
     state.steps = steps_after(event, state, now)
+    if isinstance(event, PhaseChanged) and event.phase is Phase.RUNNING:
+        return False  # until `ScenarioStarted` follows, the scenario would be shown both as running and as the next
     return not isinstance(event, SampleRecorded)
 
 
@@ -259,6 +261,8 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
     state.config = event
+    for row in state.rows.values():
+        row.next_runs = event
     if event.demo:  # this program has started the cluster
         state.own_logs = OwnLogsState()
     state.names = NodeNames(display_names(event.nodes, state.health)) | state.chosen_names
@@ -329,7 +333,10 @@ def _start_run(state: UiState, event: ScenarioStarted) -> None:
     state.last_result = None
     if not state.is_step_of_runner:  # forget a bug hunt or an A/B experiment that has ended
         state.runner = None
-    if state.batch.finished:
+    if state.next_batch is not None:
+        state.batch = state.next_batch
+        state.next_batch = None
+    elif state.batch.finished:
         state.batch = Batch()
     state.thresholds = ()
     if name in state.queued_scenarios:
@@ -418,6 +425,7 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
 def _finish_batch(state: UiState) -> None:
     _unmark_queued_rows(state, state.queued_scenarios)
     state.queued_scenarios = []
+    state.next_batch = None
     state.batch = replace(state.batch, finished=True)
     state.limits_of_earlier_runs = frozenset()
     state.running_scenario = None

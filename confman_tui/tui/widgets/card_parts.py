@@ -289,7 +289,7 @@ def metrics_line(
         parts.append(Part("log compaction", theme.dim, rank=PartRank.SUPPORTING))
     if activity.slow_applies:
         slow_applies = numbers.counted(activity.slow_applies, "slow apply", plural="slow applies", grouped=False)
-        parts.append(Part(slow_applies, theme.text, rank=PartRank.SECONDARY))
+        parts.append(Part(f"{slow_applies} so far", theme.text, rank=PartRank.SECONDARY))
     if not any(part.text for part in parts):
         return None
     return fit_line(width, parts, gap=" · ")

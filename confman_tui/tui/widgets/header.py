@@ -14,6 +14,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.runner_status import RunnerStatus
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import GAP, Part, PartRank, clean, fit, fit_line
 from confman_tui.tui.widgets import header_parts
 from confman_tui.tui.widgets.lines import FrameLines
@@ -29,7 +30,7 @@ class Header(FrameLines):
         if frame.replay is not None:
             name = header_parts.replay_badge(frame.replay, theme)
         own = header_parts.generator_status(frame, theme) if state.watch_summary is None else []
-        health = [] if state.is_unreachable else _health_parts(state.health, theme)  # the second line says it
+        health = [] if state.is_unreachable else _health_parts(state, theme)  # the second line says it
         first = fit_line(
             width,
             [name, *health, *header_parts.cluster_summary(state, theme), *header_parts.polling_interval(state, theme)],
@@ -69,9 +70,13 @@ def _step_parts(runner: RunnerStatus, width: int, theme: ThemeStyles) -> list[Pa
     return [name, Part(title, theme.strong), Part(fit(clean(runner.aim), room), theme.text, rank=PartRank.PRIMARY)]
 
 
-def _health_parts(health: ClusterHealth | None, theme: ThemeStyles) -> list[Part]:
+def _health_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
+    health = state.health
     if health is None:
         return []
+    if health.state is Health.HEALTHY and header_parts.failed_node_views(state):
+        # a failed poll is shown at once, but the health waits until it is certain that the node is to blame
+        return [Part("▲ checking health", theme.warn)]
     if health.why_unknown:
         return [Part(f"▲ health {health_word(health)}", theme.warn)]
     tone = health_tone(health)

@@ -14,6 +14,7 @@ from confman_tui.cluster.states import (
     UNREACHABLE_STATES,
     ClusterView,
     NodeState,
+    NodeView,
 )
 from confman_tui.core.sizes import KB, format_size
 from confman_tui.core.text import numbers
@@ -44,6 +45,8 @@ MAX_ACK_AGE_S = 1.5
 _MAX_ACK_AGE_WITHOUT_LEADER_S = 0.1
 """While no leader is known, writes count as waiting once the last acknowledgement is older than this."""
 _TERSE_SETTINGS_WIDTH = 30
+_OVERDUE_AFTER_S = 1.0
+"""A run that goes on for this long after its time is up is waiting for its last requests."""
 
 _PHASE_LABELS = {
     Phase.STARTING: "starting the nodes",
@@ -184,10 +187,14 @@ def leader_status(state: UiState, theme: ThemeStyles) -> Part:
     return _leader_part(f"no leader ({reason})", f"bold {theme.alarm}", short="no leader")
 
 
+def failed_node_views(state: UiState) -> list[NodeView]:
+    return [node for node in state.view.present if node.state in ALARMING_STATES] if state.view else []
+
+
 def failed_nodes(frame: Frame, theme: ThemeStyles) -> list[Part]:
     """Return the nodes that are down or otherwise failed now, for as long as that lasts."""
     state = frame.state
-    failed = [node for node in state.view.present if node.state in ALARMING_STATES] if state.view else []
+    failed = failed_node_views(state)
     if not failed or state.is_offline:
         return []
     text = "  ".join(f"{STATE_GLYPHS[node.state]} {state.names(node.node)} {STATE_TEXT[node.state]}" for node in failed)
@@ -296,7 +303,9 @@ def _quitting_parts(frame: Frame, elapsed_s: float, theme: ThemeStyles, width: i
 def _next_scenario_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     if not state.pending_scenarios:
         return []
-    following = f"next: {clean(state.pending_scenarios[0], 40)}"
+    name = state.pending_scenarios[0]
+    row = state.rows.get(name)
+    following = f"next: {clean(name if row is None else row.next_name, 40)}"
     more = f" and {len(state.pending_scenarios) - 1} more" if len(state.pending_scenarios) > 1 else ""
     return [Part(following + more, theme.text, rank=PartRank.CONTEXT, short=following)]
 
@@ -316,11 +325,13 @@ def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) 
     else:
         elapsed -= row.start_event.warmup_s
     clock = numbers.minutes_and_seconds(elapsed)
+    is_overdue = False
     if row.start_event.count is not None and not is_warming_up:
         share = row.start_event.share_done(elapsed, row.counted)
         parts.append(Part(_progress_bar(share, width), theme.accent, rank=PartRank.EXTRA))
         clock = f"{row.counted:,} of {row.start_event.count:,}"
     elif planned:
+        is_overdue = elapsed > planned + _OVERDUE_AFTER_S
         elapsed = min(elapsed, planned)
         parts.append(Part(_progress_bar(elapsed / planned, width), theme.accent, rank=PartRank.EXTRA))
         clock = f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}"
@@ -330,10 +341,9 @@ def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) 
         parts.append(Part(numbers.format_target_rate(state.rate), theme.text, rank=PartRank.CONTEXT))
         if state.sample is not None and state.sample.not_started:
             parts.append(Part(f"{numbers.count(state.sample.not_started)} waiting", warning, rank=PartRank.CONTEXT))
-    if state.phase is Phase.STOPPING:
-        text = (
-            f"stopping, {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else "stopping"
-        )
+    in_flight = 0 if frame.live_sample is None else frame.live_sample.in_flight
+    if state.phase is Phase.STOPPING or (is_overdue and in_flight):
+        text = f"stopping, {in_flight} in flight" if in_flight else "stopping"
         parts.append(Part(text, warning, rank=PartRank.SECONDARY, short="stopping", short_rank=PartRank.CONTEXT))
     parts += _next_scenario_parts(state, theme)
     if row.start_event.step:

@@ -23,7 +23,9 @@ def shown_users(row: Row) -> int:
     """Return the number of users of the row's current or last run, or else the scenario's default number."""
     if row.status is RowStatus.RUNNING and row.start_event is not None:
         return row.changed_users or row.start_event.users
-    return row.scenario.users if row.result is None or row.status is RowStatus.QUEUED else row.result.users
+    if row.status is RowStatus.QUEUED:
+        return row.next_runs.users or row.scenario.users
+    return row.scenario.users if row.result is None else row.result.users
 
 
 def users_text(row: Row) -> str:

@@ -234,7 +234,7 @@ def drill_progress_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     elif state.is_replay:  # a recording does not have the limit of the write downtime
         verdict = drill_part("▸ drill: no verdict yet", theme.text, short="▸ no verdict yet")
     else:
-        verdict = drill_part("▸ drill: no failure so far", theme.text, short="▸ no failure yet")
+        verdict = drill_part("▸ drill: no check has failed", theme.text, short="▸ no check failed")
     rounds = state.drill_rounds
     if state.why_round_waits:
         return [verdict, _waiting_round_part(len(rounds) + 1, state.why_round_waits, theme)]

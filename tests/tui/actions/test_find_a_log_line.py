@@ -36,7 +36,7 @@ async def test_a_search_finds_a_line_and_escape_shows_it_among_its_neighbours(tm
         await board.emit(LOGS)
         calls = len(board.session.calls)
         await board.press("slash", *"[/q disk", "enter")
-        assert "/[/q disk: 2 lines, 1 more at lower levels" in board.text()
+        assert "/[/q disk: 2 lines, 1 more at lower levels, since " in board.text()
         assert "applied entry" not in board.text()
         assert {call[0] for call in board.session.calls[calls:]} <= {"report_tui_lag"}, "k and q were only typed"
         await board.press("n")
