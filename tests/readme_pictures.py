@@ -91,8 +91,8 @@ def drill(screen: TerminalProgram, target: Path) -> None:
 
 
 def launched_drill(screen: TerminalProgram, target: Path) -> None:
-    """``drill --launch etcd``, some seconds after it has reached term 4."""
-    wait_for(lambda: screen.shows("term 4"), screen.said, deadline_s=180.0)
+    """``drill --launch etcd``, some seconds after its last round has begun."""
+    wait_for(lambda: screen.shows("round 3"), screen.said, deadline_s=180.0)
     time.sleep(7.0)
     picture(screen, target)
 
