@@ -81,7 +81,8 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
         """The name in run lists: the launch, ``demo``, ``demo etcd``, the context, or the first endpoint."""
         if self.demo:
             return self.launch or ("demo" if self.system == "Confman" else f"demo {self.system}".strip())
-        return self.context or min(self.nodes, default="").partition("://")[2]
+        first = min(self.nodes, key=lambda node: (len(node), node), default="")  # port 2379 comes before 22379
+        return self.context or first.partition("://")[2]
 
 
 class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):

@@ -65,10 +65,10 @@ def test_the_graph_has_a_level_for_each_span():
         history.apply(event)
     names, axis = dict(zip(NODES, (":1", ":2", ":3"), strict=True)), TimeWindow(60.0).axis(START + 20)
     lines = {one.name: one.values for one in plot_of(HeartbeatPlot(), axis, history, 60, NodeNames(names)).series}
-    assert list(lines) == ["fsync :1 ≤", "fsync :2 ≤", "heartbeat ≤"]
+    assert list(lines) == ["fsync :1", "fsync :2", "heartbeat"]
     first = round(START + 5 - axis.start)
-    assert lines["heartbeat ≤"][first - 1 : first + 11] == [None, *[10.0] * 5, *[750.0] * 5, None]
-    assert lines["fsync :1 ≤"][first : first + 10] == [50.0] * 10
+    assert lines["heartbeat"][first - 1 : first + 11] == [None, *[10.0] * 5, *[750.0] * 5, None]
+    assert lines["fsync :1"][first : first + 10] == [50.0] * 10
     assert not plot_of(HeartbeatPlot(), TimeWindow(15.0).axis(START + 200), history).series
 
 
@@ -77,7 +77,9 @@ def test_a_quick_fsync_is_drawn_at_the_bound_of_its_own_bucket():
     history.apply(ClusterChanged(view(START), 0.0))
     activity = NodeActivity(START, START + 5, flushes=Durations(100, 30.0, 0.3, 1.0))
     history.apply(MetricsScraped(NodeScrape(NODES[0], START + 5, activity=activity)))
-    (line,) = plot_of(HeartbeatPlot(), TimeWindow(60.0).axis(START + 5), history).series
+    plot = plot_of(HeartbeatPlot(), TimeWindow(60.0).axis(START + 5), history)
+    assert "at most" in plot.title
+    (line,) = plot.series
     assert set(line.values) == {None, 1.0}
 
 

@@ -75,6 +75,8 @@ def _action_text(event: ElectionEvent, election: Election, name_of: NodeNames) -
             return "has no leader" if event.peer is None else f"stops following {peer}"
         case ElectionEventKind.REJECTION:
             rejects = f"rejects {peer}'s pre-vote" if event.in_pre_vote else f"rejects {peer}{in_term}"
+            if event.reason == RejectionReason.HAS_LEADER:  # etcd then sends no response at all
+                rejects = f"does not grant {peer}'s pre-vote" if event.in_pre_vote else f"does not vote for {peer}"
             return ": ".join(filter(None, (rejects, _REJECTION_TEXTS.get(event.reason))))
         case ElectionEventKind.WIN:
             return _win_text(event, election.context.voters)

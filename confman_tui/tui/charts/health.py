@@ -45,17 +45,17 @@ class HeartbeatPlot(TimePlot):
             all_periods += periods
         has_p99 = any(activity.flushes.p99_ms or activity.heartbeats.p99_ms for _, _, activity in all_periods)
         suffix = " p99" if has_p99 else ""
-        bound = "" if has_p99 else " ≤"  # a histogram tells only in which bucket the slowest lies
+        bound = "" if has_p99 else ", at most"  # a histogram tells only in which bucket the slowest lies
 
         lines = []
         for place, (node, periods) in enumerate(periods_by_node.items()):
-            name = f"fsync{suffix} {view.names(node)}{bound}"
+            name = f"fsync{suffix} {view.names(node)}"
             lines.append(Series(name, member_role(place), _peaks_ms(periods, "flushes", grid)))
         # the heartbeats last, so that no fsync line hides them
-        lines.append(Series(f"heartbeat{suffix}{bound}", "good", _peaks_ms(all_periods, "heartbeats", grid)))
+        lines.append(Series(f"heartbeat{suffix}", "good", _peaks_ms(all_periods, "heartbeats", grid)))
 
         gaps = gaps_while_idle(view, lines, ((since, until) for since, until, _ in all_periods))
-        return Plot("slowest heartbeat and WAL fsync · ms, log", lines=lines, log_ms=True, gaps=gaps)
+        return Plot(f"slowest heartbeat and WAL fsync{bound} · ms, log", lines=lines, log_ms=True, gaps=gaps)
 
 
 def gaps_while_idle(view: PlotView, series: Sequence[Series], observed: Iterable[tuple[float, float]]) -> ColumnGaps:
