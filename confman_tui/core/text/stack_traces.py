@@ -9,9 +9,10 @@ from confman_tui.core.text.log_lines import is_stack_frame
 
 _BETWEEN_TRACES = ("--- End of ", "During handling of the above exception", "The above exception was the direct cause")
 _ERROR_LIKE_A_FRAME = re.compile(r"\t(?!at |\.\.\. |\S+:\d+(?: |$))|\[signal |\s+\d+: (?!.*::)\S+ ")
-"""Such as ``⇥* permission denied`` in a list of Go's errors, ``[signal SIGSEGV: …]``, or Rust's ``  0: no space``."""
+"""Such as ``* permission denied`` after a tab in a list of Go's errors, ``[signal SIGSEGV: …]``, or Rust's
+``  0: no space``."""
 _GO_LOCATION = re.compile(r"\t\S+\.(?:go|s):\d+")
-"""Such as ``⇥/src/etcdmain/etcd.go:204 +0x1d``. The line before it names the function."""
+"""Such as ``/src/etcdmain/etcd.go:204 +0x1d`` after a tab. The line before it names the function."""
 _PYTHON_LOCATION = re.compile(r'([ |]+)File "')
 """Such as ``  File "node.py", line 7, in apply``. The lines of source below it are indented further."""
 
