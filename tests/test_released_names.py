@@ -12,6 +12,8 @@ import pytest
 from confman_tui.core import moved
 from confman_tui.settings.scenarios import Scenario, Target
 from confman_tui.settings.workload import Workload
+from confman_tui.systems import SYSTEMS
+from confman_tui.wording.base import Advice
 
 STORED = Path(__file__).parent / "data/stored"
 NAMED = """
@@ -41,7 +43,7 @@ def test_all_can_be_imported():
 
 def test_every_entry_of_the_table_of_moved_names_is_well_formed():
     _comment, *entries = Path(moved.__file__).with_suffix(".txt").read_text().removesuffix("\n").split("\n\n")
-    well_formed = re.compile(r"[\w.]+( -> [\w.]+)?(\n    \w+ -> [\w.]+)*")
+    well_formed = re.compile(r"[\w.]+( -> [\w.]+)?(\n    \w+(\.\w+)? -> [\w.]+)*")
     assert [entry for entry in entries if not well_formed.fullmatch(entry)] == []
 
 
@@ -54,6 +56,20 @@ def test_old_and_new_names_give_one_module():
     assert control.__spec__.name == "confman_tui.faults.control"
     with pytest.raises(ModuleNotFoundError):
         import_module("confman_tui.cluster.faults.never_existed")
+
+
+@pytest.mark.parametrize("system", ["confman", "etcd", "consul", "vault"])
+def test_a_read_checks_a_body_under_its_released_name(system):
+    read = SYSTEMS[system].read("namespace", "key")
+    assert read.is_in == read.accept_body
+
+
+def test_a_released_method_name_finds_the_method_of_a_subclass():
+    class Shouted(Advice):
+        def for_cause(self, when, text):
+            return Advice(self.label, text.upper(), when)
+
+    assert Shouted("label", "wait").unless("no leader", "look") == Advice("label", "LOOK", "no leader")
 
 
 def test_the_recipe_for_a_scenario_of_0_2_0():

@@ -1,15 +1,16 @@
 """Keeps the released names of modules, classes and functions importable after they have moved or been renamed.
 
-The table is ``moved.txt``. Every process reads it, so a module's members stay unparsed until one is asked for.
+The table is ``moved.txt``. Every process reads it, so a module's members stay unparsed until it is imported.
 """
 
 from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from operator import attrgetter
 from types import ModuleType
 
 _PACKAGE = "confman_tui."
@@ -33,14 +34,18 @@ def _read_table() -> None:
             _RENAMED[current] = members + "\n" + _RENAMED.get(current, "")
 
 
+def _renames_in(module: str) -> Iterator[tuple[str, str]]:
+    """Yield (old name, current name) for each renamed member and method."""
+    for line in _RENAMED[module].splitlines():
+        old, arrow, new = line.strip().partition(" -> ")
+        if arrow:
+            yield old, new
+
+
 def _current_member_name(module: str, member: str) -> str | None:
     if member == "__path__":  # Python asks for it at every `from module import name`
         return None
-    for line in _RENAMED[module].splitlines():
-        old, arrow, new = line.strip().partition(" -> ")
-        if arrow and old == member:
-            return new
-    return None
+    return dict(_renames_in(module)).get(member)
 
 
 def _current_module_name(module: str) -> str:
@@ -69,7 +74,8 @@ class MovedModules:
 
 
 class _OldMembersLoader(SourceFileLoader):
-    """Gives a module a ``__getattr__`` that finds its classes and functions under their old names."""
+    """Gives a module a ``__getattr__`` that finds its classes and functions under their old names, and gives its
+    classes the old names of their methods."""
 
     def exec_module(self, module: ModuleType) -> None:
         def find(old: str) -> object:
@@ -80,6 +86,11 @@ class _OldMembersLoader(SourceFileLoader):
 
         vars(module)["__getattr__"] = find
         super().exec_module(module)
+        for old, new in _renames_in(self.name):
+            class_name, dot, method = old.partition(".")
+            if dot:
+                # A property, unlike a second name for the function, also finds the method of a subclass.
+                setattr(getattr(module, class_name), method, property(attrgetter(new)))
 
 
 _read_table()

@@ -76,7 +76,7 @@ class FaultLog:
                 self.cycles[-1],
             ]
 
-    def set_terms_of_latest(self, *, may_lose_quorum: bool, time_limit: FaultDuration | None) -> None:
+    def record_permission_of_latest_fault(self, *, may_lose_quorum: bool, time_limit: FaultDuration | None) -> None:
         """Note what the user has allowed the fault that was just recorded."""
         cycle = self.cycles[-1]
         cycle.may_lose_quorum = may_lose_quorum

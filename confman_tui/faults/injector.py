@@ -286,7 +286,7 @@ class FaultInjector:
                     self.log.record(Fault(kind, node, self.clock(), by), str(error))
                 raise
             if kind in UNDONE_BY:
-                self.log.set_terms_of_latest(may_lose_quorum=not keep_quorum, time_limit=time_limit)
+                self.log.record_permission_of_latest_fault(may_lose_quorum=not keep_quorum, time_limit=time_limit)
             return request
 
     def record_overdue_undo(self, cycle: FaultCycle, at: float) -> None:

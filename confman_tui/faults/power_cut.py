@@ -27,7 +27,7 @@ def cut_power(
     at = injector.clock()
     for node, command in zip(nodes, _local_cluster(injector).signal_together(nodes, kind.traits.signal), strict=True):
         log.record(Fault(kind, node, at, by, None, command, power_cut=True))
-        log.set_terms_of_latest(may_lose_quorum=True, time_limit=time_limit)
+        log.record_permission_of_latest_fault(may_lose_quorum=True, time_limit=time_limit)
     return log.cycles[-len(nodes) :]
 
 

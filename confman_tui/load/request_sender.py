@@ -153,7 +153,7 @@ class UserRequestSender:
     def _attempt_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
         """Send the request, and again after a redirect or a login. Return the last attempt's failure, or None."""
         credentials = self._credentials
-        is_expected_body = self._check_body or prepared.is_in
+        is_expected_body = self._check_body or prepared.accept_body
         began = perf_counter()
         deadline = began + timeout_s
         while True:
@@ -273,7 +273,7 @@ def _keep_only_proven_outcome(policy: RequestPolicy, prepared: PreparedRequest, 
 class _PingRequest(NamedTuple):
     request: HttpRequest
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return True: any body counts as the expected response."""
         return True
 

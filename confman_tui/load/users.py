@@ -149,7 +149,7 @@ class ConfmanUser(FastHttpUser):
         an exception of theirs fails the request."""
         prepared = self._sender.prepared
         try:
-            return prepared.is_in(body)
+            return prepared.accept_body(body)
         except Exception as error:
             if body is self._sender.body:  # anything else came from the subclass
                 report_if_bug(error)

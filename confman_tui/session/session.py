@@ -45,8 +45,8 @@ from confman_tui.session.final_checks import FinalChecks
 from confman_tui.session.restart_check import RestartCheck
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.late_writes import LateWriteCheck
-from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
 from confman_tui.session.stops import Stops
 from confman_tui.session.workers import WorkerWaiter, worker_plan

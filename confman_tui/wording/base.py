@@ -42,8 +42,8 @@ class Advice:
         text = "run `confman-tui status`, and read the nodes' logs"
         return cls(label, text, when, "read the nodes' logs in the run's folder", follows_from_fault)
 
-    def unless(self, when: str, text: str) -> Advice:
-        """Return the advice on a particular cause of the same warning."""
+    def for_cause(self, when: str, text: str) -> Advice:
+        """Return an advice with the same label, which says ``text`` if ``when`` is the warning's cause."""
         return Advice(self.label, text, when)
 
 

@@ -27,12 +27,12 @@ _STRICTER_READS = "if clients need current values, change how the nodes serve re
 
 class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
     advice = Advice("reads", "run for longer, so that there are enough reads to check")
-    too_many = advice.unless("there were too many", "run for less time, so that all reads can be checked")
+    too_many = advice.for_cause("there were too many", "run for less time, so that all reads can be checked")
     stale = Advice(Reason.STALE_READS, _STRICTER_READS)
     not_linearizable = Advice(label_of(Reason.NOT_LINEARIZABLE), _STRICTER_READS)
-    by_choice = stale.unless("--consistency allows them", "leave out --consistency, for linearizable reads")
-    promised = not_linearizable.unless("the system promises that they are", look_at(_HOW_READS_WAIT))
-    promise_unknown = not_linearizable.unless(
+    by_choice = stale.for_cause("--consistency allows them", "leave out --consistency, for linearizable reads")
+    promised = not_linearizable.for_cause("the system promises that they are", look_at(_HOW_READS_WAIT))
+    promise_unknown = not_linearizable.for_cause(
         "only a plug-in knows the promise", f"if the store promises linearizable reads, check {_HOW_READS_WAIT}"
     )
 
@@ -167,10 +167,10 @@ class LeasesHeldWording(Wording[LeasesHeld]):
     unchecked = Advice(
         "leases", "let the check finish, with a leader", "they could not be checked", follows_from_fault=True
     )
-    unexplained = advice.unless("they ended early, perhaps with their node", "give the token node:read")
-    not_renewed = advice.unless("this program renewed them too late", "hold fewer leases, or use an idle machine")
-    expired = advice.unless("renewals couldn't get through", "choose a TTL that outlasts the outage")
-    node_removed = advice.unless("Consul removed their node", "expect sessions to end with their node")
+    unexplained = advice.for_cause("they ended early, perhaps with their node", "give the token node:read")
+    not_renewed = advice.for_cause("this program renewed them too late", "hold fewer leases, or use an idle machine")
+    expired = advice.for_cause("renewals couldn't get through", "choose a TTL that outlasts the outage")
+    node_removed = advice.for_cause("Consul removed their node", "expect sessions to end with their node")
 
     def sentence(self, found: LeasesHeld, names: NodeNames) -> str:
         losses = {
@@ -204,7 +204,7 @@ def _counts_above_zero(counts: dict[str, int]) -> list[str]:
 
 class HistorySearchedWording(Wording[HistorySearched]):
     advice = Advice("linearizability", "keep the history file, and report it with the evidence")
-    undecided = advice.unless("the search gave up", "check a shorter history")
+    undecided = advice.for_cause("the search gave up", "check a shorter history")
 
     def sentence(self, found: HistorySearched, names: NodeNames) -> str:
         size = f"{counted(found.operations, 'operation')} on {counted(found.registers, 'register')}"

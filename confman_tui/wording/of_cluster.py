@@ -173,9 +173,13 @@ def _others_text(times: int) -> str:
 
 class ClusterNotObservedWording(Wording[ClusterNotObserved]):
     advice = Advice(Reason.NOT_OBSERVED, "run it again from a machine that stays awake and connected")
-    starved = advice.unless("this program got no CPU", "run it again on a machine with a free core")
-    silent = advice.unless("no node gave its status", "read the nodes' logs: they show whether they worked meanwhile")
-    refused = advice.unless("the polls were throttled or denied", "check the credentials, and the nodes' rate limits")
+    starved = advice.for_cause("this program got no CPU", "run it again on a machine with a free core")
+    silent = advice.for_cause(
+        "no node gave its status", "read the nodes' logs: they show whether they worked meanwhile"
+    )
+    refused = advice.for_cause(
+        "the polls were throttled or denied", "check the credentials, and the nodes' rate limits"
+    )
 
     def sentence(self, found: ClusterNotObserved, names: NodeNames) -> str:
         return f"{found.seconds:.1f} s of {found.total_s:.1f} s were not observed: {found.why}"

@@ -41,14 +41,14 @@ class DowntimeOverLimitWording(Wording[DowntimeOverLimit]):
 
 
 class DowntimeOverLimitBetweenRoundsWording(Wording[DowntimeOverLimitBetweenRounds]):
-    advice = _OVER_LIMIT.unless("between two rounds", "read the nodes' logs for why writes stopped without a fault")
+    advice = _OVER_LIMIT.for_cause("between two rounds", "read the nodes' logs for why writes stopped without a fault")
 
     def sentence(self, found: DowntimeOverLimitBetweenRounds, names: NodeNames) -> str:
         return f"the limit of {found.limit_s:g} s was exceeded between two rounds ({found.seconds:.2f} s)"
 
 
 class RoundsWithoutWritesWording(Wording[RoundsWithoutWrites]):
-    advice = _OVER_LIMIT.unless("writes did not come back", "read the nodes' logs; raise --wait for a long election")
+    advice = _OVER_LIMIT.for_cause("writes did not come back", "read the nodes' logs; raise --wait for a long election")
 
     def sentence(self, found: RoundsWithoutWrites, names: NodeNames) -> str:
         return f"writes did not come back within {found.limit_s:g} s in {found.rounds} of {found.of} rounds"
@@ -65,7 +65,7 @@ class DowntimeNotCheckedWording(Wording[DowntimeNotChecked]):
 
 
 class DowntimeNearLimitWording(Wording[DowntimeNearLimit]):
-    advice = DowntimeNotCheckedWording.advice.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
+    advice = DowntimeNotCheckedWording.advice.for_cause("the limit is within a downtime's ±", MEASURE_PRECISELY)
 
     def sentence(self, found: DowntimeNearLimit, names: NodeNames) -> str:
         downtime = format_number(duration(found.seconds, found.uncertainty_s))
@@ -75,7 +75,7 @@ class DowntimeNearLimitWording(Wording[DowntimeNearLimit]):
 class RoundsNotCheckedWording(Wording[RoundsNotChecked]):
     advice = Advice(Reason.ROUNDS_NOT_CHECKED, _MORE_USERS)
     of_all = Advice(Reason.NO_ROUND_CHECKED, _MORE_USERS)
-    stopped = of_all.unless("the drill was stopped", RUN_AGAIN)
+    stopped = of_all.for_cause("the drill was stopped", RUN_AGAIN)
 
     def sentence(self, found: RoundsNotChecked, names: NodeNames) -> str:
         if found.rounds == found.of:

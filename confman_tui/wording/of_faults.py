@@ -72,8 +72,8 @@ class NodeStartedAgainWording(NoteWording[NodeStartedAgain]):
 
 class FaultCutShortWording(Wording[FaultCutShort]):
     advice = Advice("fault cut short", "read the other nodes' logs for why they did not take over")
-    with_leader = advice.unless("there was a leader", "read the leader's log for why it acknowledged no write")
-    unreachable = advice.unless(
+    with_leader = advice.for_cause("there was a leader", "read the leader's log for why it acknowledged no write")
+    unreachable = advice.for_cause(
         "the nodes were unreachable", "check that the fault leaves this machine's route to the other nodes open"
     )
 
@@ -104,8 +104,8 @@ class OutageBeforeFaultWording(Wording[OutageBeforeFault]):
 
 class FaultWithoutEffectWording(Wording[FaultWithoutEffect]):
     advice = _NOT_INJECTED
-    by_command = advice.unless("its command had no effect", "run the fault's command by hand")
-    continued = advice.unless(
+    by_command = advice.for_cause("its command had no effect", "run the fault's command by hand")
+    continued = advice.for_cause(
         "its process did not stay stopped", "start the node from a shell; tmux continues a pane's own command at once"
     )
 
@@ -121,14 +121,14 @@ class FaultWithoutEffectWording(Wording[FaultWithoutEffect]):
 
 
 class FaultAfterLoadWording(Wording[FaultAfterLoad]):
-    advice = _NOT_INJECTED.unless("it took effect after the load", "inject it earlier, or run for longer")
+    advice = _NOT_INJECTED.for_cause("it took effect after the load", "inject it earlier, or run for longer")
 
     def sentence(self, found: FaultAfterLoad, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} was {PAST_TENSE[found.fault]} only after the load had ended"
 
 
 class FaultUnconfirmedWording(Wording[FaultUnconfirmed]):
-    advice = _LEFT_DOWN.unless("the fault was not confirmed", "check the node, and undo the fault if it took effect")
+    advice = _LEFT_DOWN.for_cause("the fault was not confirmed", "check the node, and undo the fault if it took effect")
 
     def sentence(self, found: FaultUnconfirmed, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} may have been {PAST_TENSE[found.fault]}{in_brackets(found.advice)}"
@@ -178,7 +178,7 @@ class GracefulKillWording(Wording[GracefulKill]):
 
 class ReturnedEarlyWording(Wording[ReturnedEarly]):
     advice = Advice(label_of(ReturnedEarly.word), "if a supervisor restarted it, turn that off for the run")
-    resumed = advice.unless("its process had not ended", "find out what else undid the fault")
+    resumed = advice.for_cause("its process had not ended", "find out what else undid the fault")
 
     def sentence(self, found: ReturnedEarly, names: NodeNames) -> str:
         when = f"{found.seconds:.1f} s after it was {PAST_TENSE[found.fault]}"
@@ -191,7 +191,7 @@ class ReturnedEarlyWording(Wording[ReturnedEarly]):
 
 class NotRecoveredWording(Wording[NotRecovered]):
     advice = _NOT_RECOVERED
-    not_undone = advice.unless("its fault could not be undone", "read the node's log, and bring it back by hand")
+    not_undone = advice.for_cause("its fault could not be undone", "read the node's log, and bring it back by hand")
 
     def sentence(self, found: NotRecovered, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} did not come back: {found.why}{in_brackets(found.advice)}"
@@ -209,7 +209,7 @@ class RecoveredTooLateWording(Wording[RecoveredTooLate]):
 
 
 class DownAgainWording(Wording[DownAgain]):
-    advice = _NOT_RECOVERED.unless("it went down by itself", "read the node's log for why it went down")
+    advice = _NOT_RECOVERED.for_cause("it went down by itself", "read the node's log for why it went down")
 
     def sentence(self, found: DownAgain, names: NodeNames) -> str:
         silent = "unresponsive" if found.at_run_end else "unresponsive now"

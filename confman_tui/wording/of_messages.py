@@ -38,7 +38,7 @@ class QuoteWording(Wording[Quote]):
 
 
 class NotCheckedAgainWording(Wording[NotCheckedAgain]):
-    advice = ON_ANY_REASON.unless("it was not checked again", ON_FAILED_RUN.text)
+    advice = ON_ANY_REASON.for_cause("it was not checked again", ON_FAILED_RUN.text)
 
     def sentence(self, found: NotCheckedAgain, names: NodeNames) -> str:
         return f"as recorded, not checked again: {names.in_quoted_text(found.text)}"

@@ -50,11 +50,11 @@ class MajorityWithoutWritesWording(Wording[MajorityWithoutWrites]):
         "look at the election timer and the votes, and for a call to a peer without a timeout",
         "a majority elected no leader",
     )
-    with_leader = advice.unless(
+    with_leader = advice.for_cause(
         "a majority had a leader",
         "look at how the leader advances its commit index, and whether it waits for every peer",
     )
-    with_silent_node = advice.unless(
+    with_silent_node = advice.for_cause(
         "a node of the majority did not respond", "read the end of the silent node's log, and look for a deadlock"
     )
 
@@ -79,7 +79,7 @@ class NodeStuckWording(Wording[NodeStuck]):
         "node stuck",
         "look at the leader's next index for that node, at snapshot transfers, and at the node's apply loop",
     )
-    silent = advice.unless(
+    silent = advice.for_cause(
         "it did not respond", "read the end of the node's log, and look for a deadlock; raise --wait for a slow start"
     )
 
@@ -113,8 +113,8 @@ class ProgressUndecidedWording(Wording[ProgressUndecided]):
     advice = Advice(
         ProgressUndecided.word, "check the credentials and the rate limit for this client, and run it again"
     )
-    stopped = advice.unless("the run was stopped", RUN_AGAIN)
-    next_fault = advice.unless("the next fault came first", "let that fault wait for `recovery` instead of a time")
+    stopped = advice.for_cause("the run was stopped", RUN_AGAIN)
+    next_fault = advice.for_cause("the next fault came first", "let that fault wait for `recovery` instead of a time")
 
     def sentence(self, found: ProgressUndecided, names: NodeNames) -> str:
         wait = f"after {found.seconds:.0f} s of waiting for {_awaited_text(found, names)}"

@@ -1,7 +1,7 @@
 """The wordings of findings about the load's requests: write downtime, stalls, failures and requests never sent.
 
 A check records what it has ``found`` as data. Each class here turns one kind of such data into a sentence, and gives
-advice. Its ``advice`` is the default. ``advice.unless(cause, text)`` defines an exception to that default: if the
+advice. Its ``advice`` is the default. ``advice.for_cause(cause, text)`` defines an exception to that default: if the
 ``cause`` applies, the user is told ``text`` instead. `Wording.advice_on` decides which applies.
 """
 
@@ -80,8 +80,8 @@ class FewerRequestsThanUsersWording(Wording[FewerRequestsThanUsers]):
 
 class NeverSentWording(Wording[NeverSent]):
     advice = Advice(Reason.NEVER_SENT, "lower --rate, or add --users")
-    in_outage = advice.unless("after a fault or downtime", "run for longer, to catch up")
-    generator_bound = advice.unless("this machine was the limit", "try a faster or idle machine")
+    in_outage = advice.for_cause("after a fault or downtime", "run for longer, to catch up")
+    generator_bound = advice.for_cause("this machine was the limit", "try a faster or idle machine")
 
     def short_sentence(self, found: NeverSent, names: NodeNames) -> str:
         return f"{found.count:,} of {found.due:,} requests were scheduled but never sent"
@@ -125,7 +125,7 @@ class NoSuccessWording(Wording[NoSuccess]):
 
 class RequestsThrottledWording(Wording[RequestsThrottled]):
     advice = Advice(Reason.THROTTLED, "raise the rate limit for this client")
-    in_open_loop = advice.unless("with --rate", "raise the rate limit, or lower --rate")
+    in_open_loop = advice.for_cause("with --rate", "raise the rate limit, or lower --rate")
 
     def sentence(self, found: RequestsThrottled, names: NodeNames) -> str:
         what_happened = "were throttled, so the run measured the rate limit, not the cluster"
@@ -168,9 +168,9 @@ def _refused_requests(found: RefusedRequests, cause: Cause, what_happened: str, 
 
 class LocustfileRanWording(Wording[LocustfileRan]):
     advice = Advice("locustfile", "try the file with `locust -f` alone")
-    exception = advice.unless("it raised an exception", "fix the line that raised the exception, or catch it there")
-    own_exit_code = advice.unless("it set an exit code", "see why the locustfile sets process_exit_code")
-    failed_requests = advice.unless(
+    exception = advice.for_cause("it raised an exception", "fix the line that raised the exception, or catch it there")
+    own_exit_code = advice.for_cause("it set an exit code", "see why the locustfile sets process_exit_code")
+    failed_requests = advice.for_cause(
         "requests failed", "look up why they failed, or allow some with a threshold on failures"
     )
     stats_reset = Advice("stats reset ignored", "leave the first seconds out with --warmup")

@@ -46,9 +46,9 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     without_data = Advice(
         label_of(Reason.THRESHOLD_UNKNOWN), "choose a scenario and flags that give the data that it lacks"
     )
-    imprecise = without_data.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
+    imprecise = without_data.for_cause("the limit is within a downtime's ±", MEASURE_PRECISELY)
     inconclusive = Advice(Reason.THRESHOLD_INCONCLUSIVE, "run it again, and for longer if something had not ended")
-    lacks_writes = inconclusive.unless("nothing wrote", "add --probe 100ms, or run a scenario that writes")
+    lacks_writes = inconclusive.for_cause("nothing wrote", "add --probe 100ms, or run a scenario that writes")
     omits_timeouts = Advice(
         Reason.THRESHOLD_OMITS_TIMEOUTS, "add a threshold on failures, or raise the request timeout"
     )
@@ -88,8 +88,8 @@ class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
 
 class NotSteadyWording(Wording[NotSteady]):
     advice = Advice(Reason.NOT_STEADY, "see the graphs")
-    climbed = advice.unless("throughput climbed", "use --warmup")
-    generator_bound = advice.unless("it fell while this machine was the limit", "try a faster or idle machine")
+    climbed = advice.for_cause("throughput climbed", "use --warmup")
+    generator_bound = advice.for_cause("it fell while this machine was the limit", "try a faster or idle machine")
 
     def sentence(self, found: NotSteady, names: NodeNames) -> str:
         return not_steady_text(found.trend)
@@ -104,7 +104,7 @@ class NotSteadyWording(Wording[NotSteady]):
 
 class StoppedEarlyWording(Wording[StoppedEarly]):
     advice = _STOPPED_EARLY
-    by_program = advice.unless("by the program", "run for less time, or with less load")
+    by_program = advice.for_cause("by the program", "run for less time, or with less load")
 
     def sentence(self, found: StoppedEarly, names: NodeNames) -> str:
         return f"stopped early, after {found.seconds:.1f} s"
@@ -149,8 +149,8 @@ class ResultsInvalidWording(Wording[ResultsInvalid]):
 
 class NoRateSustainedWording(Wording[NoRateSustained]):
     advice = Advice(Reason.NO_RATE_SUSTAINED, "start lower with --rate, or relax --threshold")
-    not_measured = advice.unless("the search ended early", "remove what ended the search, and search again")
-    on_busy_machine = advice.unless(Bottleneck.OTHER_PROGRAMS.label, "search again on an idle machine")
+    not_measured = advice.for_cause("the search ended early", "remove what ended the search, and search again")
+    on_busy_machine = advice.for_cause(Bottleneck.OTHER_PROGRAMS.label, "search again on an idle machine")
 
     def sentence(self, found: NoRateSustained, names: NodeNames) -> str:
         return found.text

@@ -48,7 +48,9 @@ _SEE_WHY_STALLED = "find out why the nodes did not respond to reads, and run it 
 class WritesReadBackWording(Wording[WritesReadBack]):
     advice = Advice("durability", "check that every node is up and has caught up", follows_from_fault=True)
     lost = Advice("lost writes", look_at("whether each acknowledged entry is applied, and kept in snapshots"))
-    unreadable = lost.unless("no node can return the key", look_at("what raises the error that reads of the key get"))
+    unreadable = lost.for_cause(
+        "no node can return the key", look_at("what raises the error that reads of the key get")
+    )
     diverged = Advice("diverged writes", look_at("whether that node applies every committed entry, and no other"))
     phantom = Advice(
         Reason.LATE_PHANTOMS, look_at("whether a write can be rejected after its entry was appended or forwarded")
@@ -61,9 +63,9 @@ class WritesReadBackWording(Wording[WritesReadBack]):
     nodes_missing = replace(not_checked, when="nodes could not be read", text="bring the nodes back, or raise --wait")
     behind = replace(not_checked, when="a node had not caught up", text="raise --wait, so that every node catches up")
     none_acknowledged = replace(not_checked, when="no write was acknowledged", text="look up why the writes failed")
-    skipped = not_checked.unless(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
-    interrupted = not_checked.unless(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
-    stalled = not_checked.unless(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
+    skipped = not_checked.for_cause(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
+    interrupted = not_checked.for_cause(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
+    stalled = not_checked.for_cause(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
 
     def sentence(self, found: WritesReadBack, names: NodeNames) -> str:
         v = found.verification
@@ -118,9 +120,9 @@ def _read_back_counts(v: Verification) -> str:
 
 class RejectedWritesUnreadWording(Wording[RejectedWritesUnread]):
     advice = Advice(Reason.LATE_CHECK_CUT_SHORT, "keep every node up until the program has ended")
-    skipped = advice.unless(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
-    interrupted = advice.unless(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
-    stalled = advice.unless(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
+    skipped = advice.for_cause(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
+    interrupted = advice.for_cause(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
+    stalled = advice.for_cause(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
 
     def sentence(self, found: RejectedWritesUnread, names: NodeNames) -> str:
         why = "" if found.stop_cause is None else f": {_WHY_STOPPED[found.stop_cause]}"
@@ -155,7 +157,7 @@ class SwapsCountedWording(Wording[SwapsCounted]):
     not_read = Advice(
         "counters", "let the check finish, with a leader", "the final values were not read", follows_from_fault=True
     )
-    no_swap = advice.unless("no swap succeeded", "look up why the swaps failed")
+    no_swap = advice.for_cause("no swap succeeded", "look up why the swaps failed")
 
     def sentence(self, found: SwapsCounted, names: NodeNames) -> str:
         counts = in_brackets(_swap_counts(found))
@@ -192,7 +194,7 @@ class ClaimLostWording(Wording[ClaimLost]):
     advice = Advice(
         "claim lost", "find out whether the cluster was restored, or keys that begin with bench- were deleted"
     )
-    with_writes = advice.unless(
+    with_writes = advice.for_cause(
         "a fault lost other writes too", "see to the lost writes first: the claim was written like them"
     )
 
@@ -244,7 +246,7 @@ class TierTakenWording(Wording[TierTaken]):
 
 
 class ClaimGoneWording(Wording[ClaimGone]):
-    advice = _USE_ANOTHER_TIER.unless("by `clean --force`", "clean only while no run uses the cluster")
+    advice = _USE_ANOTHER_TIER.for_cause("by `clean --force`", "clean only while no run uses the cluster")
 
     def sentence(self, found: ClaimGone, names: NodeNames) -> str:
         return f"{_KEYS_REMOVED} with `clean --force`"

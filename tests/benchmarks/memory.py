@@ -265,7 +265,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
     from confman_tui.session.cluster_access.connection import ClusterConnection
     from confman_tui.session.cluster_access.identify import IdentifiedCluster
     from confman_tui.session.events import ScenarioStarted
-    from confman_tui.session.saving.run_recorder import ScenarioRun
+    from confman_tui.session.saving.scenario_run import ScenarioRun
     from confman_tui.settings import resolve
     from confman_tui.storage.files.summary import json_document
 

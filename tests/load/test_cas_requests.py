@@ -54,7 +54,7 @@ def test_the_next_swap_adds_one_to_what_the_response_showed(body, outcome, follo
     requests = requests_to("etcd")
     _, swap = requests.next()
     assert (swap.revision, swap.digest) == (0, 1)
-    assert swap.is_in(body)
+    assert swap.accept_body(body)
     assert swap.outcome is outcome
     assert next_revision_and_count(requests) == following
 
@@ -64,7 +64,7 @@ def test_the_newest_state_is_kept_whichever_response_comes_last(revisions):
     requests = requests_to("etcd")
     swaps = [requests.next()[1] for _ in revisions]
     for swap, revision in zip(swaps, revisions, strict=True):
-        swap.is_in(etcds_conflict(revision, count=10 * revision))
+        swap.accept_body(etcds_conflict(revision, count=10 * revision))
     assert next_revision_and_count(requests) == (9, 91)
 
 
@@ -80,7 +80,7 @@ def test_after_a_conflict_on_consul_the_counter_is_read_and_a_denial_is_no_confl
     kind, read = requests.next()
     assert kind is OperationKind.GET
     assert not read.expects(ResponseOutcome(Meaning.NO_LEADER, True), b"")
-    assert read.is_in(json.dumps([{"ModifyIndex": 12, "Value": b64encode(b"0000000004").decode()}]).encode())
+    assert read.accept_body(json.dumps([{"ModifyIndex": 12, "Value": b64encode(b"0000000004").decode()}]).encode())
 
     _, swap = requests.next()
     assert (json.loads(swap.request.body)[0]["KV"]["Index"], swap.digest) == (12, 5)

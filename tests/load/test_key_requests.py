@@ -56,4 +56,4 @@ def test_a_list_has_all_keys_of_the_run_unless_the_workload_deletes(own_keys, de
     operations = [OperationKind.LIST, OperationKind.DELETE] if deletes else [OperationKind.LIST]
     names = [*map(KEYS.name, range(own_keys)), "item-of-another-run"]
     body = json.dumps([{"Key": f"{KEYS.namespaces.listed}/{name}", "Value": None} for name in names]).encode()
-    assert requests_of(*operations, system="consul").list().is_in(body) is succeeds
+    assert requests_of(*operations, system="consul").list().accept_body(body) is succeeds

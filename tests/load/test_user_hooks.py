@@ -58,7 +58,7 @@ def test_an_exception_of_a_subclass_fails_only_the_request(server, scheme, attri
     "attributes", [{}, {"is_answered_by": lambda self, body: WriteUser.is_answered_by(self, body)}]
 )
 def test_an_exception_of_our_own_check_is_a_bug_also_below_a_subclass(server, monkeypatch, attributes):
-    monkeypatch.setattr(type(new_user(server.url)._next_request()[1]), "is_in", broken)
+    monkeypatch.setattr(type(new_user(server.url)._next_request()[1]), "accept_body", broken)
     failure_of_one_request(server.url, **attributes)
     assert [type(error) for error in take_unexpected()] == [KeyError]
 

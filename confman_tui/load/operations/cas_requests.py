@@ -107,7 +107,7 @@ class _Increment(Mutation):
         self._system = system
         self._on_state = on_state
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body is a valid swap result, and record the outcome that it shows."""
         try:
             swapped, current = self._system.swap_result(body or b"")
@@ -133,7 +133,11 @@ class _Increment(Mutation):
             self.outcome = WriteOutcome.CONFLICT
             return True
         # Only Consul tells a conflict by the body alone; a plug-in parses nothing but successful responses.
-        return not isinstance(self._system, PluginSystem) and self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
+        return (
+            not isinstance(self._system, PluginSystem)
+            and self.accept_body(body)
+            and self.outcome is WriteOutcome.CONFLICT
+        )
 
 
 def _entries_of(namespace: str, key: str, found: Versioned | None) -> list[Entry]:
@@ -149,7 +153,7 @@ class _CounterRead:
         self._parse = read.versioned if isinstance(read, PluginRead) else system.versioned
         self._on_state = on_state
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body holds a valid counter, and pass on its state."""
         try:
             self._found = self._parse(body or b"")

@@ -50,9 +50,9 @@ class _KeyRead:
         self._read = read
         self._key = key
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response holds the key."""
-        return self._read.is_in(body)
+        return self._read.accept_body(body)
 
     def values_in(self, body: bytes) -> list[Entry]:
         value = self._read.value(body)
@@ -67,10 +67,10 @@ class _OptionalRead(_KeyRead):
     def values_in(self, body: bytes) -> list[Entry]:
         return [] if self._is_missing else super().values_in(body)
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return True if the body of a 200 response is valid: it either holds the key or reports the key as missing."""
         try:
-            return self._read.is_in(body) or self._read.value(body or b"") is None
+            return self._read.accept_body(body) or self._read.value(body or b"") is None
         except ValueError:
             return False
 
@@ -87,7 +87,7 @@ class _Delete(Mutation):
         super().__init__(namespace, key, system.delete(namespace, key), NO_VALUE)
         self._is_deleted = getattr(system, "is_deleted", None)
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the deletion."""
         return self._is_deleted is None or self._is_deleted(body or b"")
 
@@ -109,7 +109,7 @@ class _ListRequest:
         self._entries: tuple[Entry, ...] = ()
         self._plausible_counts = valid_counts
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response lists a plausible number of this run's keys."""
         try:
             entries = self._entries = (*self._listing.feed(body or b""), *self._listing.end())
@@ -118,7 +118,7 @@ class _ListRequest:
         return sum(self._run_key_token in entry.key for entry in entries) in self._plausible_counts
 
     def values_in(self, body: bytes) -> list[Entry]:
-        """Return this run's entries among those that `is_in` has parsed."""
+        """Return this run's entries among those that `accept_body` has parsed."""
         namespace = self._keys.namespaces.listed
         own = (entry for entry in self._entries if self._keys.contains(namespace, entry.key))
         return [Entry(namespace, entry.key, entry.value) for entry in own]

@@ -22,8 +22,12 @@ class PreparedRequest(Protocol):
     @property
     def request(self) -> HttpRequest: ...
 
-    def is_in(self, body: bytes | None) -> bool:
-        """Return whether the body of a 200 response holds the expected result."""
+    def accept_body(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response holds the expected result.
+
+        The request may keep what it has parsed: a swap notes whether it lost, and a listing its entries. So call this
+        once for each response, and before reading the request's ``outcome`` or ``values_in``.
+        """
 
 
 RequestFactory = Callable[[], tuple[OperationKind, PreparedRequest]]

@@ -88,7 +88,7 @@ class Mutation:
         self.request = request
         self.digest = digest
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the change."""
         raise NotImplementedError
 
@@ -123,7 +123,7 @@ class Write(Mutation):
         self.kind, self._writer = kind, writer
         super().__init__(namespace, key, HttpRequest(writer.method, path, body, writer.headers), digest)
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response confirms the write."""
         return self._writer.is_done(body, self._confirmation)
 

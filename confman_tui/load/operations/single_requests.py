@@ -1,8 +1,8 @@
 """Sends single requests of a run's workload from an event loop, without Locust's users.
 
-A `PreparedRequest` checks its own response: ``is_in(body)`` says whether a successful response has the expected result,
-and ``expects(outcome, body)``, which only some requests have, whether an error response is a valid result, such as a
-conflict. A write's ``outcome`` starts as ACKNOWLEDGED, and these two checks change it if the write had no effect.
+A `PreparedRequest` checks its own response: ``accept_body(body)`` says whether a successful response has the expected
+result, and ``expects(outcome, body)``, which only some requests have, whether an error response is a valid result, such
+as a conflict. A write's ``outcome`` starts as ACKNOWLEDGED, and these two checks change it if the write had no effect.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ class SingleRequests:
 
 
 def _is_success(prepared: PreparedRequest, response: NodeResponse) -> bool:
-    if response.outcome.meaning is Meaning.DONE and prepared.is_in(response.body):
+    if response.outcome.meaning is Meaning.DONE and prepared.accept_body(response.body):
         return True
     if hasattr(prepared, "expects") and prepared.expects(response.outcome, response.body):
         return True

@@ -48,8 +48,8 @@ from confman_tui.session.running.resumption import wait_for_writes_to_resume
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import read_counters_back, verify_run
 from confman_tui.session.saving.run_nodes import written_bytes_of
-from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_result import build_result
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.storage.files.history_file import save_history, truncation_finding

@@ -47,7 +47,7 @@ from confman_tui.session.running.planning import plan_for
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce_run, as_current_run, new_run
 from confman_tui.session.running.seeding import count_commits_and_seed, reseed_if_payload_changed
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, fault_kind_of_drill
 from confman_tui.settings.scenarios import DRILL_NAME

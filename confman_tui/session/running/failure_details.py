@@ -20,7 +20,7 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.repetition import with_repeat_command
 from confman_tui.session.saving.node_data import is_failure_of_nodes, not_kept_finding
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import FaultKind
 

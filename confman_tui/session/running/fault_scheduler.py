@@ -25,7 +25,7 @@ from confman_tui.session.running.schedule.quorum_guard import QuorumGuard
 from confman_tui.session.running.schedule.targets import target_not_up_text
 from confman_tui.session.running.schedule.waiting import MissedEvent, Waiting
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL, END, REVIVE, FaultStep, ends_the_run, waits_for_events

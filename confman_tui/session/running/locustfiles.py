@@ -21,7 +21,7 @@ from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import MetricFamily, NamedRequests, operation_kinds_of
 from confman_tui.session.events import Level, Phase
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME, Routing

@@ -23,8 +23,8 @@ from confman_tui.results.timeline.long_outages import long_outage_finding
 from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.running.resumption import with_end_of_last_outage
-from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_result import recoveries_of
+from confman_tui.session.saving.scenario_run import ScenarioRun
 
 
 def unexplained_member_problems(

@@ -21,7 +21,7 @@ from confman_tui.session.running.planning import max_writes, planned_writes
 from confman_tui.session.running.runs import schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
 from confman_tui.session.running.seeding import require_consistent_members
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING

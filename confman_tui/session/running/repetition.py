@@ -10,7 +10,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.running.fault_plan import faults_of_run
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import BENCH, DRILL, SWEEP

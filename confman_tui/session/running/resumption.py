@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from confman_tui.checks.end_state import with_late_resumption
 from confman_tui.core.silence import MIN_FINAL_OUTAGE_S
 from confman_tui.history.finding import Finding
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 
 _RESUMPTION_WAIT_S = 3.0

@@ -38,7 +38,7 @@ from confman_tui.session.running.seeded_keys import return_to_seeded_keys
 from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.run_identity import name_of_run
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.schedule import Schedule, ends_the_run
 from confman_tui.settings.request_count import conflict_with_faults

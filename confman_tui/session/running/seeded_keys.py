@@ -11,7 +11,7 @@ from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
 from confman_tui.session.running.seeding import reset_to_seeded
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import Workload

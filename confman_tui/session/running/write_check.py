@@ -20,7 +20,7 @@ from confman_tui.session.progress_reporter import ProgressReporter
 from confman_tui.session.running.read_back.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.counter_reads import read_counters
 from confman_tui.session.running.read_back.sources import RunReadBack
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.workload import OperationKind
 

@@ -33,8 +33,8 @@ from confman_tui.session.final_checks import FinalChecks
 from confman_tui.session.progress_reporter import ProgressReporter
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.node_data import with_note_on_late_failure
-from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.wording.verdicts import late_phantoms_text
 

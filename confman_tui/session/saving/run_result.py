@@ -18,7 +18,7 @@ from confman_tui.results.timeline.node_times import node_times
 from confman_tui.results.timeline.stalls_and_stuck_nodes import with_evidence_of_timeline
 from confman_tui.session.saving.run_gaps import with_what_gaps_can_hide
 from confman_tui.session.saving.run_identity import saved_parameters_of
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.settings.faults.schedule import format_schedule
 from confman_tui.settings.options.run_parameters import USED_PARAMETERS

@@ -29,7 +29,7 @@ from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
 from confman_tui.session.saving.node_data import NodeDataKeeper
 from confman_tui.session.saving.run_identity import name_of_run, saved_parameters_of
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import WATCH
 from confman_tui.settings.faults.schedule import format_schedule

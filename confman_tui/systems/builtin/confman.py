@@ -258,7 +258,7 @@ class _ConfmanRead:
             self._closing_quote_offset = len(self._expected_prefix) + expected_value.size
             self._expected_prefix += expected_value.first(min(expected_value.size, compared_chars)).encode()
 
-    def is_in(self, body: bytes | None) -> bool:
+    def accept_body(self, body: bytes | None) -> bool:
         """Return whether a response has the expected key and value. Compares bytes (0.2 µs) before it parses."""
         if body and body.endswith(b"}"):
             at = self._closing_quote_offset

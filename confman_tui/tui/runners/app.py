@@ -23,7 +23,7 @@ from confman_tui.tui.base_app import Panes
 from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS, KeyContext
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.runners.dialogs import FinishedStepDialog, LiveExperiment, LiveHunt
-from confman_tui.tui.runners.follower import RunnerAdvanced, RunnerFollower
+from confman_tui.tui.runners.follower import RunnerAdvanced, RunnerPresenter
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
@@ -73,7 +73,7 @@ class RunnerThread(RefusingSession):
 class AppWithRunner(ConfmanApp):
     """A dashboard that lists a runner's steps, and opens them and its result."""
 
-    def __init__(self, session: SessionCommands, options: UiOptions, follower: RunnerFollower) -> None:
+    def __init__(self, session: SessionCommands, options: UiOptions, follower: RunnerPresenter) -> None:
         self.follower = follower
         super().__init__(session, options)
 
@@ -129,7 +129,7 @@ class RunnerApp(AppWithRunner):
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+q", "quit", show=False, priority=True)]
 
-    def __init__(self, follower: RunnerFollower, options: UiOptions) -> None:
+    def __init__(self, follower: RunnerPresenter, options: UiOptions) -> None:
         self.runner_thread = RunnerThread(follower.runner, self.post_message)
         super().__init__(self.runner_thread, options, follower)
         self.ends_program = False

@@ -21,7 +21,7 @@ from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ShownExperiment
 from confman_tui.tui.runners.dialogs import LiveExperiment
-from confman_tui.tui.runners.follower import RunnerFollower
+from confman_tui.tui.runners.follower import RunnerPresenter
 from confman_tui.tui.screens.result_dialog import ResultDialog
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import StepColumn, Steps
@@ -30,7 +30,7 @@ _NAME = "experiment"
 _NOT_COUNTED = "does not count"
 
 
-class ExperimentFollower(RunnerFollower):
+class ExperimentFollower(RunnerPresenter):
     compares_sides = True
 
     def __init__(self, plan: ExperimentPlan, make_local_cluster: MakeLocalCluster) -> None:

@@ -40,7 +40,7 @@ class RunnerAdvanced(Message):
     """The lines on earlier steps, with which a step's event log begins."""
 
 
-class RunnerFollower(ABC):
+class RunnerPresenter(ABC):
     """Subclasses take their runner's progress, and call `begin_step`, `end_step` and `publish`."""
 
     compares_sides = False

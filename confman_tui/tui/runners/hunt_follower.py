@@ -22,7 +22,7 @@ from confman_tui.settings.command_table import HUNT
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.runners.dialogs import LiveHunt
-from confman_tui.tui.runners.follower import RunnerFollower
+from confman_tui.tui.runners.follower import RunnerPresenter
 from confman_tui.tui.screens.result_dialog import ResultDialog
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import StepColumn, Steps
@@ -37,7 +37,7 @@ _USUAL_TRIAL_S = 17.0
 """For the estimate until the first trial has ended."""
 
 
-class HuntFollower(RunnerFollower):
+class HuntFollower(RunnerPresenter):
     def __init__(self, plan: HuntPlan, make_local_cluster: MakeLocalCluster) -> None:
         self._plan = plan
         self._hunt_runner = HuntRunner(plan, make_local_cluster, self.take)

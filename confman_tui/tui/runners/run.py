@@ -21,7 +21,7 @@ from confman_tui.results.verdict import verdict_of_reasons
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.tui.runners.app import RunnerApp
 from confman_tui.tui.runners.experiment_follower import ExperimentFollower
-from confman_tui.tui.runners.follower import RunnerFollower
+from confman_tui.tui.runners.follower import RunnerPresenter
 from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.runners.outcomes import DeferredPrinter, StageOutcome
 from confman_tui.tui.start_options import common_options, runs_check_reads
@@ -99,7 +99,7 @@ def _outcome_of(app: RunnerApp) -> StageOutcome:
     )
 
 
-def _outcome_of_error(follower: RunnerFollower, error: errors.ConfmanTuiError) -> StageOutcome:
+def _outcome_of_error(follower: RunnerPresenter, error: errors.ConfmanTuiError) -> StageOutcome:
     finding = Finding.of_reason(error.exit_code, errors.Reason.ABORTED, str(error))
     verdict = CommandResult((), (finding,)).verdict
     line = f"confman-tui: {error}"

@@ -68,7 +68,7 @@ class _User:
             status, location, body = await self._exchange(prepared.request, credentials.headers)
             self.body = body
             if status == 200:
-                return None if prepared.is_in(body) else RequestFailure(Cause.WRONG_ANSWER)
+                return None if prepared.accept_body(body) else RequestFailure(Cause.WRONG_ANSWER)
             action = policy.next_action(credentials.headers, status, location, body)
             if action is NextAction.REDIRECTED_AGAIN:
                 return RequestFailure(Cause.REDIRECTED_AGAIN)

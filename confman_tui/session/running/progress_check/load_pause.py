@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.values import MIN_RATE
 

@@ -17,7 +17,7 @@ from confman_tui.history.log import OperationLog
 from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.session.running.progress_check.load_pause import LoadPause
 from confman_tui.session.running.progress_check.requests import ProgressRequests
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.wording.finding_text import statement_text
 

@@ -8,7 +8,7 @@ from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.workloads.probe import WriteProbe
 

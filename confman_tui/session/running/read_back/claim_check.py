@@ -19,7 +19,7 @@ from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.finding import Finding, worst_of_each
 from confman_tui.history.statement import Statement
 from confman_tui.session.running.read_back.sources import RunReadBack
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.workloads.data.lease import MAX_CLAIM_BYTES, ClaimRemoval
 
