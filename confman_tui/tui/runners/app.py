@@ -1,4 +1,8 @@
-"""The dashboard while a hunt or an experiment runs, and the dashboard to which it returns."""
+"""The dashboard while a hunt or an experiment runs (`RunnerApp`), and the dashboard after it (`ReturnedApp`).
+
+Both list the runner's steps and can open its result; `AppWithRunner` has what they share. The package's docstring
+explains the words and the threads. Only `RunnerThread._run_to_end` runs on the runner's thread.
+"""
 
 from __future__ import annotations
 
@@ -32,21 +36,28 @@ from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 
 _NOT_BESIDE_A_RUNNER = LOAD_AND_FAULT_ACTIONS | {"demo", "retry", "history", "series"}
+"""The actions that are refused until the runner has ended."""
 _OUTLIVE_A_CLUSTER = (FinishedStepDialog, LiveExperiment, LiveHunt, HelpDialog, CommandPalette)
+"""The dialogs that stay open when the next step begins, because they do not show the live cluster."""
 
 
 class RunnerEnded(Message):
-    pass
+    """The runner has returned or raised. Its thread posts this message last."""
 
 
 class RunnerThread(RefusingSession):
-    """Runs the runner in place of a session. No command reaches the session of a step."""
+    """Runs the runner on a thread of its own, and takes the place of the app's session.
+
+    The app starts its session when it is mounted, and so starts the runner. Every command, such as a fault or a new
+    rate, is refused, so that none reaches the session of a step.
+    """
 
     refusal_text = "Not during a hunt or an experiment: it would disturb the measurement."
 
     def __init__(self, runner: StoppableRunner[object], post: Callable[[Message], object]) -> None:
         self.clock = now
         self.error: BaseException | None = None
+        """What the runner has raised, if anything. `run.run_to_end` reports it on the main thread."""
         self._runner = runner
         self._post = post
         self._thread: threading.Thread | None = None
@@ -64,6 +75,7 @@ class RunnerThread(RefusingSession):
             self._post(RunnerEnded())
 
     def join(self, timeout_s: float) -> bool:
+        """Wait for the runner's thread; return False if it still runs after ``timeout_s``."""
         if self._thread is None:
             return True
         self._thread.join(timeout_s)
@@ -84,6 +96,16 @@ class AppWithRunner(ConfmanApp):
         return state
 
     def why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
+        """Return why the action's key does nothing now, or None if the action is available.
+
+        A runner changes the dashboard's rules in three ways:
+
+        - A finished trial or sample has its failures in its own dialog, so the key for failures points there.
+        - The key for a drill's rounds also opens the runner's result, although no drill has run.
+        - While the runner runs, no key may start load or inject a fault. The stop key works at any time, since it stops
+          the runner and not a run. In an experiment the right arrow works even at the present time, since it opens the
+          result.
+        """
         state = context.state
         selected = context.selected_row
         if action == "failures" and isinstance(selected, ListedStep) and isinstance(selected.result, StepResult):
@@ -98,7 +120,10 @@ class AppWithRunner(ConfmanApp):
         return super().why_unavailable_in(action, context)
 
     def _shows_runners_result(self, context: KeyContext) -> bool:
-        """Return whether the key for rounds opens the runner's result, and not that of a drill."""
+        """Return whether the key for rounds opens the runner's result, and not that of a drill.
+
+        The dashboard after a runner can have both results. The selected row then decides.
+        """
         selected = context.selected_row
         if isinstance(selected, ListedStep) and isinstance(selected.result, StepResult):
             return True
@@ -118,14 +143,18 @@ class AppWithRunner(ConfmanApp):
 
 
 class ReturnedApp(AppWithRunner):
-    """The dashboard of the session after a runner, which opens with that runner's result."""
+    """The ordinary dashboard that follows a runner, with a new session. It opens with the runner's result on top."""
 
     def on_mount(self) -> None:
         self.call_after_refresh(self.action_rounds)
 
 
 class RunnerApp(AppWithRunner):
-    """Shows each step's session in turn, and closes when the runner has ended."""
+    """Shows each step's session in turn, and closes when the runner has ended.
+
+    Stopping and quitting both ask the runner to stop, and the app stays open while the runner ends its cluster and
+    saves. They differ in `ends_program`. Ctrl+C during that wait closes the app at once.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+q", "quit", show=False, priority=True)]
 
@@ -135,6 +164,7 @@ class RunnerApp(AppWithRunner):
         self.ends_program = False
         """Whether the user has quit or a signal has arrived, so that no dashboard follows."""
         self.was_interrupted = False
+        """Whether Ctrl+C or a signal has stopped the runner, whose result then says ``interrupted``."""
         self._is_stopping = False
         follower.post = self.post_message
 
@@ -145,6 +175,7 @@ class RunnerApp(AppWithRunner):
         return state
 
     def on_runner_advanced(self, message: RunnerAdvanced) -> None:
+        """Show that a step has begun or ended. A step that has just begun is known by its new mailbox."""
         self.on_events_arrived(EventsArrived())  # the last events of a step belong to its own history
         if message.mailbox is not self.mailbox:
             self._show_new_session(message)
@@ -154,12 +185,13 @@ class RunnerApp(AppWithRunner):
         self.draw(Panes.ALL)
 
     def _show_new_session(self, message: RunnerAdvanced) -> None:
+        """Switch to the new step's mailbox and history, with a fresh state that has nothing of the last cluster."""
         history = message.steps.entries[-1].history
         assert history is not None
         self._close_views_of_the_cluster()
         before = self.state
         self.state = self.initial_state()
-        # the panes redraw when these counters change
+        # The panes redraw when these counters change, so the counters must not start again from zero.
         self.state.event_count = before.event_count
         self.state.log.continue_revisions_of(before.log)
         for notice in message.notices:
@@ -175,6 +207,7 @@ class RunnerApp(AppWithRunner):
             self.dashboard.timeline.action_drop_cursor()
 
     def _close_views_of_the_cluster(self) -> None:
+        """Close the views of the last step's cluster, such as a node's view, with any dialog on top of them."""
         while len(self.screen_stack) > 1 and not isinstance(self.screen_stack[1], _OUTLIVE_A_CLUSTER):
             self.pop_screen()
             self.drop_typed_ahead()
@@ -184,12 +217,16 @@ class RunnerApp(AppWithRunner):
 
     @property
     def session_ended(self) -> bool:
-        """Always False: the end of a step's session is not the runner's."""
+        """Always False: when a step's session ends, the runner may still have further steps."""
         return False
 
     @property
     def _is_measuring_a_sample(self) -> bool:
-        """Whether drawing must cost the same whatever happens, or a side with more events would be slowed more."""
+        """Whether this process generates the load of an experiment's sample now.
+
+        Drawing takes CPU time from that load. If each event caused a redraw, the side with more events would be slowed
+        more, and look worse than it is. So the app draws once per second, whatever happens.
+        """
         return self.follower.compares_sides and self.state.loads_in_process
 
     @property
@@ -205,7 +242,7 @@ class RunnerApp(AppWithRunner):
 
     def action_earlier(self) -> None:
         if self.follower.compares_sides:
-            self.action_rounds()  # there, the arrows choose the metric
+            self.action_rounds()  # opens the experiment's result, in which the arrows choose the metric
         else:
             super().action_earlier()
 
@@ -236,7 +273,11 @@ class RunnerApp(AppWithRunner):
         self.action_stop()
 
     def request_quit(self, exit_code: int | None = None) -> None:
-        """Stop the runner directly too, since a terminal that accepts no output blocks the app."""
+        """Quit because of a signal.
+
+        The base class only posts a message, which the app never handles while its terminal accepts no output. So the
+        runner is also stopped directly, to end its cluster in any case.
+        """
         self.ends_program = True
         self.was_interrupted = True
         self.follower.runner.stop(interrupted=True)

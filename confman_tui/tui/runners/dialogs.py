@@ -19,13 +19,18 @@ from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 
 _STOP = Binding("s", "app.stop", "Stop", show=False, id="stop")
+"""The app's own keys are off while a dialog is open, so each dialog here passes the stop key on."""
 
 
 class LiveHunt(HuntDialog):
+    """A hunt's result, from which the hunt can be stopped."""
+
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
 
 class LiveExperiment(ExperimentDialog):
+    """An experiment's result, from which the experiment can be stopped."""
+
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
     @property
@@ -34,7 +39,7 @@ class LiveExperiment(ExperimentDialog):
 
 
 class FinishedStepDialog(ResultWithElections):
-    """Shows what a trial or sample means for its command, and then the results of its runs. It reads no file."""
+    """Shows a finished trial's or sample's summary and aim, and then the results of its runs. It reads no file."""
 
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
@@ -45,6 +50,7 @@ class FinishedStepDialog(ResultWithElections):
         self._pages = command_pages(result.runs)
 
     def saved_elections(self) -> UiState:
+        """Return a state with only this step's elections and node names, for the election view."""
         runs = self._result.runs
         names = dict(runs.node_names)
         for run in runs.runs:

@@ -1,7 +1,10 @@
 """Takes the results and elections of the session before a hunt or an experiment over to the dashboard after it.
 
-They are only shown. The new session's verdict, summary and present state have nothing of them, since its cluster may
-have been started anew, even at other addresses.
+The user runs ``write-1u``, starts a hunt, and comes back. The dashboard then has a new session, but its table should
+still have the row of ``write-1u``, with its graphs.
+
+Such earlier results are only shown. The new session's verdict, summary and present state have nothing of them, since
+its cluster may have been started anew, even at other addresses.
 """
 
 from __future__ import annotations
@@ -20,7 +23,7 @@ from confman_tui.tui.time_series.store import History
 def carry_over(before: UiState, history: History, state: UiState, runner_name: str, now: float) -> None:
     """Fill a new ``state`` from the one ``before`` the runner, whose graphs are in ``history``."""
     state.earlier = EarlierSessions(runner_name, now, before.known_names)
-    state.verdict_at = now  # or the verdict line would have the last election as news
+    state.verdict_at = now  # or the verdict line would show the last earlier election as a new incident
     state.rows.update((name, _ended_row(row, history)) for name, row in before.rows.items() if row.result is not None)
     if before.drill_ended is not None:
         state.drill_row = _ended_row(before.drill_row, history)
@@ -42,10 +45,11 @@ def carry_over(before: UiState, history: History, state: UiState, runner_name: s
 
 
 def _ended_row(row: Row, history: History) -> Row:
+    """Return a copy of the row that keeps its graphs. A row from a still earlier session has its own already."""
     ended = replace(row.copy(), history=row.history or history)
     if row.result is not None:
-        ended.end(row.result)  # it may have been queued
-        ended.verdict = row.verdict  # that of a drill is not its load's
+        ended.end(row.result)  # the row may be marked as queued for another run
+        ended.verdict = row.verdict  # `end` has set the load's verdict, but a drill has a verdict of its own
     return ended
 
 
@@ -57,5 +61,5 @@ def _ended_steps(steps: Steps, history: History) -> Steps:
 def _carry_over_events(before: UiState, state: UiState) -> None:
     state.log = before.log.copy()
     state.log.lines.clear()
-    # without their events, the lines keep the names of their own nodes
+    # A line with a source event would be reworded with the new session's node names (`EventLog.rename_nodes`).
     state.log.lines.extend(replace(line, source_event=None) for line in before.log.lines if not line.ongoing)

@@ -1,4 +1,8 @@
-"""Lists an experiment's samples for the dashboard."""
+"""The presenter of an experiment: lists its samples for the dashboard, and keeps its answer so far.
+
+A *sample* measures one side, A or B, on a new cluster. A *pair* is one sample of each side. If a sample is disturbed,
+as when the machine sleeps, its pair is taken again. The dropped samples stay in the table, marked "does not count".
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,7 @@ class ExperimentFollower(RunnerPresenter):
         self._experiment_runner = ExperimentRunner(plan, make_local_cluster, self.take)
         self._shown = _shown_so_far(self._experiment_runner.result)
         self._counted_steps: dict[int, int] = {}
-        """The index of each counting sample's step, by the sample's index."""
+        """For each sample that still counts: its index in the table's steps, by its index in `Experiment.samples`."""
         experiment = plan.experiment
         columns = (
             StepColumn("pair", 1),
@@ -50,12 +54,14 @@ class ExperimentFollower(RunnerPresenter):
         super().__init__(plan.announcement, self._experiment_runner, RunnerStatus(_NAME, self._shown.page.head), steps)
 
     def take(self, progress: ExperimentProgress) -> None:
+        """Take a report of the runner, on the runner's thread: a warning, a sample's start, or a sample's end."""
         if progress.notice:
             self.note(progress.notice, "warn")
             return
         experiment = progress.result.experiment
         if progress.ended_runs is None:
             self._mark_dropped_samples(experiment)
+            # A sample that does not count has a row too, in addition to the two rows of each planned pair.
             uncounted = len(self.steps.entries) - len(self._counted_steps)
             self.steps = replace(self.steps, planned=2 * experiment.planned_pairs + uncounted)
             cells = {"pair": str(progress.pair), "side": progress.side}
@@ -70,7 +76,8 @@ class ExperimentFollower(RunnerPresenter):
     def _end_sample(self, progress: ExperimentProgress, runs: CommandResult) -> None:
         experiment = progress.result.experiment
         place = f"pair {progress.pair}, {progress.side}"
-        if len(experiment.samples) == len(self._shown.result.experiment.samples):  # it ended before its load
+        # The runner has added no sample if the step ended before its load.
+        if len(experiment.samples) == len(self._shown.result.experiment.samples):
             self.end_step(runs, f"{place} · {_NOT_COUNTED}", "warn", {"verdict": _NOT_COUNTED})
             return
         sample = experiment.samples[-1]
@@ -82,7 +89,7 @@ class ExperimentFollower(RunnerPresenter):
         tone: Tone = "warn" if verdict.reasons else "plain"
         if verdict.exit_code:
             tone = "bad"
-        elif verdict.only_local_limit:
+        elif verdict.only_local_limit:  # such as a busy machine, which the table's border names once for all rows
             tone = "plain"
             cells["verdict"] = label_of(verdict.state)
         self._counted_steps[len(experiment.samples) - 1] = len(self.steps.finished)
@@ -92,7 +99,7 @@ class ExperimentFollower(RunnerPresenter):
         self._mark_dropped_samples(experiment)
 
     def _mark_dropped_samples(self, experiment: Experiment) -> None:
-        """Mark the samples that were cut short, or whose pair is taken again. A failure stays one."""
+        """Mark the samples that were cut short, or whose pair is taken again. A failed sample keeps its verdict."""
         dropped = [index for index in self._counted_steps if not experiment.samples[index].finished]
         for index in map(self._counted_steps.pop, dropped):
             step = self.steps.entries[index]

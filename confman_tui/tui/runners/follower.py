@@ -1,5 +1,8 @@
-"""Turns a runner's progress into what the dashboard shows. This is computed on the runner's thread between two steps,
-so it never competes with a step's load."""
+"""The base of the presenters, which turn a runner's progress into what the dashboard shows.
+
+The runner calls its presenter on the runner's thread. Rows and result pages are computed there between two steps, so
+that this work never competes with a step's load. The app gets immutable snapshots, as `RunnerAdvanced` messages.
+"""
 
 from __future__ import annotations
 
@@ -32,18 +35,25 @@ _LEVEL_BY_TONE: dict[Tone, Level] = {"bad": Level.ERROR, "warn": Level.WARNING}
 
 @dataclass
 class RunnerAdvanced(Message):
+    """A step has begun or ended. The message has all that the app shows of the runner."""
+
     status: RunnerStatus
     steps: Steps
     mailbox: Mailbox
     """Has the events of the latest step's session, and of no other."""
     notices: tuple[NoticeGiven, ...]
-    """The lines on earlier steps, with which a step's event log begins."""
+    """The runner's announcement, its warnings and a line for each ended step. A step's event log begins with them."""
 
 
 class RunnerPresenter(ABC):
-    """Subclasses take their runner's progress, and call `begin_step`, `end_step` and `publish`."""
+    """Keeps the table of steps and the status of one runner, and sends them to the app.
+
+    A subclass creates its runner, and gives it a callback for progress. That callback calls `begin_step` or `end_step`,
+    and then `publish`. The three abstract methods are called on the main thread.
+    """
 
     compares_sides = False
+    """True for an experiment, False for a hunt."""
 
     def __init__(
         self,
@@ -56,14 +66,15 @@ class RunnerPresenter(ABC):
         self.status = status
         self.steps = steps
         self.post: Callable[[Message], object] = lambda message: None
-        """Sends a message to the app."""
+        """Sends a message to the app from any thread. `RunnerApp` sets this before the runner starts."""
         self._mailbox = Mailbox(self.post)
         self._notices: tuple[NoticeGiven, ...] = ()
         runner.event_sink = self._pass_on
         self.note(announcement, title=f"{status.name} started")
 
     @abstractmethod
-    def final_page(self) -> ResultPage: ...
+    def final_page(self) -> ResultPage:
+        """Return the page of the runner's result, worded as final and not as "so far"."""
 
     @abstractmethod
     def report(self, printer: Printer) -> CommandResult:
@@ -71,19 +82,28 @@ class RunnerPresenter(ABC):
 
     @abstractmethod
     def result_dialog(self, renderer: ChartRenderer) -> ResultDialog:
-        """Return the dialog of the result, which follows a runner that has not ended."""
+        """Return the dialog of the runner's result. While the runner runs, the dialog updates after each step."""
 
     def note(self, text: str, tone: Tone = "plain", *, title: str = "") -> None:
+        """Add a line to the event logs of the steps that begin from now on."""
         notice = NoticeGiven(_LEVEL_BY_TONE.get(tone, Level.INFO), text, now(), title=title)
         self._notices = (*self._notices, notice)[-MAX_NOTICES:]
 
     def begin_step(self, title: str, aim: str, cells: dict[str, str]) -> None:
+        """Add a running step to the table, with an empty history for its graphs and a new mailbox for its events.
+
+        ``title`` and ``aim`` go into the header. ``cells`` are the row's texts that are known already, by column title.
+        """
         name = f"{self.steps.noun} {len(self.steps.entries) + 1}"
         self.steps = self.steps.with_step(ListedStep(name, cells, now(), history=History()))
         self.status = replace(self.status, step_title=title, aim=aim)
         self._mailbox = Mailbox(self.post)
 
     def end_step(self, runs: CommandResult, summary: str, tone: Tone, cells: dict[str, str]) -> None:
+        """Complete the running step's row with the ``runs`` of its session and the remaining ``cells``.
+
+        The step's start moves to its first request, so that its graphs leave out the start of the cluster.
+        """
         step = self.steps.entries[-1]
         ended = replace(
             step,
@@ -110,8 +130,10 @@ class RunnerPresenter(ABC):
         self.steps = replace(self.steps, entries=(*entries[:index], step, *entries[index + 1 :]))
 
     def publish(self) -> None:
+        """Send the present steps and status to the app."""
         with suppress(RuntimeError):  # the app's loop has closed
             self.post(RunnerAdvanced(self.status, self.steps, self._mailbox, self._notices))
 
     def _pass_on(self, event: Event) -> None:
+        """Put an event of the running step's session into that step's mailbox."""
         self._mailbox.put(event)

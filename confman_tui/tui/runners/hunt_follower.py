@@ -1,4 +1,8 @@
-"""Lists a hunt's trials for the dashboard."""
+"""The presenter of a hunt: lists its trials for the dashboard, and keeps its answer so far.
+
+A hunt first *searches*: it tries each named pattern of faults, and then perhaps random patterns. If a trial fails, the
+hunt *shrinks* that trial's setup, to find a smaller one that still fails. A shrinking trial has an empty ``pattern``.
+"""
 
 from __future__ import annotations
 
@@ -46,7 +50,9 @@ class HuntFollower(RunnerPresenter):
         super().__init__(plan.announcement, self._hunt_runner, RunnerStatus(HUNT, self._page.head), steps)
 
     def take(self, progress: HuntProgress) -> None:
+        """Take a report of the runner, on the runner's thread: a trial's start, or its end with ``ended_runs``."""
         trial = progress.trial
+        # A hunt that keeps going searches on after a failed trial, so its page must not say yet that it shrinks.
         is_searching = bool(trial.pattern) and progress.result.hunt.keep_going
         self._page = page_so_far(progress.result, is_searching=is_searching)
         if progress.ended_runs is None:
@@ -69,8 +75,12 @@ class HuntFollower(RunnerPresenter):
         self.end_step(runs, summary, trial_tone(trial), cells)
 
     def _steps_with_outlook(self, progress: HuntProgress) -> Steps:
-        """Return the steps with what is known of the hunt's end. Only the named patterns have a number of trials;
-        random ones and the shrinking have a time."""
+        """Return the steps with what is known of the hunt's end, from which the table estimates the time left.
+
+        - Shrinking and random patterns have a time limit, but no number of trials.
+        - The named patterns have a number: one trial each, and a second one for each first trial that did not count. If
+          random patterns follow, the number of all trials is estimated from the mean length of a trial.
+        """
         plan = self._plan
         hunt = progress.result.hunt
         unplanned = replace(self.steps, planned=None, expected=None)

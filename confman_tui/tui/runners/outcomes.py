@@ -1,4 +1,8 @@
-"""What the program's sessions, hunts and experiments leave for its end: the summary and the exit code."""
+"""What the program's stages leave for its end: the summary and the exit code.
+
+One start of the program can have several stages, such as a dashboard's session, a hunt, and another session. Nothing
+can be printed while Textual has the terminal. So each stage returns a `StageOutcome`, and all are printed at the end.
+"""
 
 from __future__ import annotations
 
@@ -29,14 +33,15 @@ class StageOutcome:
     title: str
     verdict: Verdict
     badge: Badge | None = None
-    """Its answer; None if it has no result, like a session in which nothing ran."""
+    """The stage's result in a few words, such as ``passed``; None for a session in which nothing ran."""
     print_result: Callable[[], None] = lambda: None
     names: NodeNames = NO_NAMES
     ends_program: bool = True
+    """Whether no further stage may follow, as when the user has quit."""
     is_abandoned: bool = False
-    """Whether its thread still runs, so that the program must exit without waiting for it."""
+    """Whether the stage's thread still runs, so that the program must exit without waiting for that thread."""
     has_summary: bool = False
-    """Whether ``print_result`` prints each kind of its failures."""
+    """Whether ``print_result`` names each kind of failure that the stage had."""
 
 
 class DeferredPrinter(Printer):
@@ -62,6 +67,7 @@ class DeferredPrinter(Printer):
 
     def flush(self, result: CommandResult) -> None:
         """Print the warnings that the summary of ``result`` lacks, and then all the rest."""
+        # The base class prints a notice through `print_line`, which queues it. The notices must come first.
         rest = self._waiting
         self._waiting = []
         for notice in self._notices:
@@ -73,8 +79,12 @@ class DeferredPrinter(Printer):
 
 
 def overall_verdict(outcomes: Sequence[StageOutcome]) -> Verdict:
-    """Return the worst verdict. An interruption comes last if an earlier stage has shown a failure of the nodes, since
-    it casts no doubt on that stage."""
+    """Return the worst verdict of all stages, which gives the program's exit code.
+
+    An interruption usually comes first, since the result is incomplete. But it casts no doubt on another stage that has
+    shown a failure of the nodes. If a hunt finds lost writes (5) and the next session is interrupted (130), the exit
+    code is 5. If the hunt was only inconclusive (11), or was itself interrupted, the exit code is 130.
+    """
     reasons = verdict_of_reasons(reason for outcome in outcomes for reason in outcome.verdict.reasons).reasons
     if any(outcome.verdict.exit_code in FAILURES_OF_NODES for outcome in outcomes):
         reasons = tuple(sorted(reasons, key=lambda reason: reason.code == EXIT_INTERRUPTED))
@@ -82,7 +92,11 @@ def overall_verdict(outcomes: Sequence[StageOutcome]) -> Verdict:
 
 
 def print_results(outcomes: Sequence[StageOutcome]) -> None:
-    """Print each stage's result. Several are numbered, and follow the overall failure and a line for each."""
+    """Print each stage's result.
+
+    If several stages have a result, they are numbered, and an overview is printed before and after them: the overall
+    failure, if any, and a line for each stage.
+    """
     answers = [(outcome.title, outcome.badge) for outcome in outcomes if outcome.badge is not None]
     if len(answers) > 1:
         _print_overview(overall_verdict(outcomes), answers)

@@ -1,4 +1,7 @@
-"""Runs a hunt or an experiment on the dashboard's screen, and makes sure that its cluster ends with it."""
+"""Runs a hunt or an experiment on the dashboard's screen, and makes sure that its cluster ends with it.
+
+`confman_tui.tui.interactive` calls `make_runner_app` and then `run_to_end`, on the main thread.
+"""
 
 from __future__ import annotations
 
@@ -31,6 +34,7 @@ from confman_tui.tui.terminal.restoring import terminal_restorer
 def make_runner_app(
     plan: HuntPlan | ExperimentPlan, make_local_cluster: MakeLocalCluster, theme: str | None
 ) -> RunnerApp:
+    """Return the app for the plan, with its presenter and runner. Nothing starts until the app runs."""
     settings = plan.settings
     options = replace(common_options(settings), theme=theme, command=settings.command)
     if isinstance(plan, HuntPlan):
@@ -43,7 +47,16 @@ def make_runner_app(
 
 
 def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutcome:
-    """Show the app until its runner has ended or the user leaves at once. Raises the runner's unexpected error."""
+    """Show the app until it closes, and return the stage's outcome. Raises the runner's unexpected error.
+
+    The app closes in three ways:
+
+    - The runner has ended, by itself or because the user or a first signal has stopped it.
+    - The user leaves at once, as with a second signal. The cluster is ended, but the runner's thread is not waited for.
+    - The app has failed with a bug. The runner is stopped and waited for, and the bug is added to the verdict.
+
+    ``on_forced_exit`` is called on another thread if the program has to be forced to exit after a second signal.
+    """
     runner = app.follower.runner
     restore = terminal_restorer()
 
@@ -59,7 +72,7 @@ def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutco
         try:
             app.run()
         finally:
-            # it has ended already, unless the app has failed or was left at once
+            # The runner has ended already, unless the app has failed or was left at once.
             runner.stop(interrupted=app.was_interrupted or not app.has_failed)
             if app.quit_without_waiting:
                 runner.abandon()
@@ -79,6 +92,11 @@ def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutco
 
 
 def _outcome_of(app: RunnerApp) -> StageOutcome:
+    """Write the reports, and mark the presenter's status and steps as ended, for the dashboard that may follow.
+
+    If the user has left at once, no report is written, and the result so far counts as interrupted. Printing is left to
+    the end of the program.
+    """
     follower = app.follower
     printer = DeferredPrinter()
     page = follower.final_page()
@@ -100,6 +118,7 @@ def _outcome_of(app: RunnerApp) -> StageOutcome:
 
 
 def _outcome_of_error(follower: RunnerPresenter, error: errors.ConfmanTuiError) -> StageOutcome:
+    """Return the outcome of a runner that raised an expected error, as when its first cluster does not start."""
     finding = Finding.of_reason(error.exit_code, errors.Reason.ABORTED, str(error))
     verdict = CommandResult((), (finding,)).verdict
     line = f"confman-tui: {error}"
