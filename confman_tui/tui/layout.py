@@ -160,10 +160,17 @@ def _with_graphs(plan: LayoutPlan, rows: int, *, read_only: bool = False) -> Lay
 
 
 def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> LayoutPlan:
+    """Return the layout of the panes whose height does not depend on the rows that are left.
+
+    These are the header, the cards, the timeline's lanes, the thresholds, the verdict and the key bar. The graphs, the
+    table and the log are added later.
+    """
     style, columns, card_lines = _card_layout(width, height, contents)
+    # A card gets a line for its node's metrics only in a large terminal that has all cards side by side.
     if contents.node_metrics and width >= CARD_METRICS_MIN_WIDTH and columns == nodes and height >= 34:
         card_lines += 1
     framed = height >= 24
+    # A lane for each node, and those of the terms, the writes and the checked reads.
     lanes = nodes + 1 + (not contents.read_only) + contents.reads_lane
     return LayoutPlan(
         header=3 if contents.step_line else 2,

@@ -25,9 +25,14 @@ BORDER_LABEL_MARGIN = 6
 T = TypeVar("T")
 
 _LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")
-"""Where a line may be broken: neither between ``term`` and its number nor between a number and its unit."""
+"""Where a line may be broken: neither between ``term`` and its number nor between a number and its unit.
+It splits ``in term 3 after 1.2 s`` into ``in``, ``term 3``, ``after`` and ``1.2 s``."""
 
 _COMMAND_OR_WORD = re.compile(rf"(?:`[^`]*`|(?!{_LINE_BREAK_POINT.pattern}).)+")
+"""The text between two break points, where a command in backticks has none.
+
+In "run `confman-tui ab` for 30 s" it finds "run", "`confman-tui ab`", "for" and "30 s".
+"""
 
 _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 
@@ -103,7 +108,11 @@ def _unbreakable_pieces(text: str, width: int) -> list[str]:
 
 
 def wrap(text: str, width: int, max_lines: int) -> list[str]:
-    """Wrap ``text`` between words into at most ``max_lines`` lines, with an ellipsis where it is cut."""
+    """Wrap ``text`` between words into at most ``max_lines`` lines, with an ellipsis where it is cut.
+
+    A word that is wider than a line, such as a long URL, is split across lines. The last line takes all the text that
+    is left, and is cut by `fit`.
+    """
     if width < 2 or max_lines < 1:
         return []
     lines: list[str] = []

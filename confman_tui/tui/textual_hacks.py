@@ -443,7 +443,9 @@ class TerminalParser(PasteTimeoutParser):
     """
 
     REPORT = re.compile(r"\x1b\[M[^\x1b]{0,3}")
+    """A report or what has arrived of it, such as ``ESC [ M C \\x84 2``."""
     UNFINISHED_REPORT = re.compile(r"\x1b(\[(M[^\x1b]{0,2})?)?\Z")
+    """What may be the start of a report at the end of a read: ``ESC``, ``ESC [`` or ``ESC [ M C``."""
     BLANK_REPORT = "\x1b[M   "
 
     def __init__(self, debug: bool = False) -> None:

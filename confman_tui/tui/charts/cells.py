@@ -40,6 +40,7 @@ def write_label(row: Cells, columns: range, texts: Sequence[str], role: str) -> 
 
 def with_whole_wide_glyphs(row: Cells) -> Cells:
     """Return the row with a blank for each half of a wide character whose other half was drawn over."""
+    # The usual row has no wide character: each cell has a glyph, and each glyph is one column wide.
     if cell_width("".join(map(itemgetter(0), row))) == len(row) and all(map(itemgetter(0), row)):
         return row
     mended = row.copy()

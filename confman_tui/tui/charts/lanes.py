@@ -79,7 +79,13 @@ class Lanes:
         return len(history.nodes) + self.writes + self._has_reads_lane(history) + self.terms + self.runs
 
     def rows(self, view: PlotView) -> list[tuple[str, str, Cells]]:
-        """Return (label, the label's colour role, cells) of each lane."""
+        """Return (label, the label's colour role, cells) of each lane.
+
+        The lane of checked reads usually has a row of its own, above the terms. But the dashboard plans its rows before
+        a run, and a drill may bring reads that it did not expect. A further row would move all graphs. So with
+        `reads_borrow_lane`, such reads replace the last lane: the terms while any read is in view, or else the writes,
+        but only for a stale read.
+        """
         axis = view.axis
         grid = view.grid
         history = view.history

@@ -151,6 +151,15 @@ class ElectionScreen(Dialog[None]):
         return min(range(len(elections)), key=lambda index: abs(elections[index].origin - origin))
 
     def _show_election(self, election: Election, number: int, count: int, now: float) -> None:
+        """Draw election ``number`` of ``count``, unless nothing about it has changed.
+
+        The state keeps only the latest elections, so the dropped ones are added to both numbers. A mere stall, in which
+        the leader stayed, is numbered among the stalls instead.
+
+        Three kinds of elections get an addition. One from before a hunt or an experiment says so in its title. A
+        finished one that no fault caused says what such elections have in common. In an ongoing one, a lane without
+        events shows the latest polls and writes.
+        """
         state = self._state()
         ongoing_until = now if election is state.ongoing_election else None
         if not is_only_stall(election):

@@ -55,8 +55,16 @@ class GuardedApp(OrderedInputApp):
             loop.default_exception_handler(context)
 
     def handle_bug(self, error: Exception, *, is_contained: bool = False, owner: DOMNode | None = None) -> None:
-        """Close the broken dialog, or the app. ``is_contained`` says that no state was left half changed. If ``owner``,
-        for which the work was done, is in a dialog, that dialog closes too."""
+        """Record a bug of this program, and close the dialogs that it has broken, or else the app.
+
+        ``is_contained`` says that no state was left half changed. ``owner`` is the widget for which the failed work was
+        done.
+
+        - If a widget of the main screen is to blame, the app closes.
+        - If a dialog's widget is to blame, or ``owner`` is in a dialog, that dialog closes and a toast says why.
+        - If no widget is to blame, the app goes on only if the bug is contained, as a worker's always is. Otherwise the
+          app's own state may be wrong, and the app closes.
+        """
         if isinstance(error, WorkerFailed) and isinstance(error.error, Exception):
             self.handle_bug(error.error, is_contained=True, owner=get_current_worker().node)
             return

@@ -42,7 +42,7 @@ _CLOSING_KEYS = ("enter", "escape")
 
 @dataclass
 class InputReleased(Message):
-    """It is the turn of this key, paste or mouse event."""
+    """This key, paste or mouse event has left the queue, and may be delivered."""
 
     event: events.Event
 
@@ -124,6 +124,11 @@ class OrderedInputApp(CrashRecordingApp):
         return not (worker.is_finished or worker.group in _BACKGROUND_WORKERS or worker in self._overdue_workers)
 
     async def on_input_released(self, message: InputReleased) -> None:
+        """Deliver the event whose turn has come, unless it was meant for another screen.
+
+        A mouse button's release shares the fate of its press, so that a screen gets a whole click or nothing. Moves of
+        the mouse and its wheel are never dropped.
+        """
         if self.has_failed or not self.is_running:
             return
         event = message.event
@@ -140,6 +145,18 @@ class OrderedInputApp(CrashRecordingApp):
         await super().on_event(event)
 
     def _is_misdirected(self, event: events.Event) -> bool:
+        """Return whether this key, paste or press of a mouse button can't have been meant for the present screen.
+
+        An event is *early* if it arrived before that screen was drawn. Most early input is delivered, so that the user
+        can type ahead into a form. The exceptions, each with keys that arrive in one read:
+
+        - ``ky``: ``k`` opens the confirmation of a kill, and ``y`` would confirm it unseen.
+        - ``/skip`` where ``/`` opens no search field: the letters would act as hotkeys, and ``s`` would stop the run.
+        - ``qq`` in the help: the first ``q`` closes the help, and the second would close the dialog beneath.
+
+        The second half of a double click is dropped whether it is early or not, if the first half has changed the
+        screen.
+        """
         screen = self.screen
         is_early = self.drawn_screen is not screen or event.time < self.drawn_at
         if event.time < self._drops_input_before:

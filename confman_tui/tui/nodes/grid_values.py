@@ -41,6 +41,7 @@ class NodeValues:
         members = state.health.members if state.health else ()
         self.member: MemberHealth | None = next((member for member in members if node_of(member) == node), None)
         self.is_silent = self.view is None or self.view.state in FAILED_STATES | REFUSAL_STATES
+        """Whether the node's present state is unknown: it is not polled, or its polls fail or are refused."""
         self._readings = self._current_readings()
 
     def _current_readings(self) -> NodeReadings:
@@ -70,6 +71,12 @@ class NodeValues:
         return any(finding.kind is kind and finding.member == self.member.name for finding in health.findings)
 
     def role(self) -> Iterator[NamedValue]:
+        """Yield the node's role, and then what goes with it, such as its term and its leader.
+
+        A member that has no endpoint here is not polled, and has only the role that the cluster's health gives it. A
+        node whose polls fail keeps what it last reported. So its term is called "last term", and its leader and
+        readiness are left out.
+        """
         view = self.view
         now = self._frame.now
         if view is None:
@@ -80,12 +87,14 @@ class NodeValues:
             yield self._cell("votes", "no")
         if view.since is not None:
             yield self._cell("since", numbers.log_time(view.since, now, 0))
+        # An unresponsive node's silence counts from its last response, which precedes the poll that timed out.
         if view.state is NodeState.SILENT and view.last_answer is not None:
             yield self._cell("no response", f"for {numbers.short_seconds(now - view.last_answer)}")
         elif self.is_silent and view.since is not None:
             yield self._cell("for", numbers.short_seconds(now - view.since))
         if view.term is not None:
             yield self._cell("last term" if self.is_silent else "term", str(view.term))
+        # With `has_only_role`, the node has named no leader: `names_leader` is only assumed from the roles.
         if view.is_evidence and not view.has_only_role and view.names_leader not in (None, self._node):
             yield self._cell("follows", self._frame.state.names(view.names_leader))
         if not (self.is_silent or view.ready or view.state is NodeState.UNKNOWN):
@@ -111,7 +120,11 @@ class NodeValues:
             yield self._cell("cut from", clean(", ".join(member.evidence.cut_from), 60), is_problem=True)
 
     def requests(self) -> Iterator[NamedValue]:
-        """Yield the node's requests of the last second or, after a run, of all of that."""
+        """Yield the node's request metrics: of the last second during a run, and of the whole run after it.
+
+        A run without a current sample, as while it stops, yields nothing: the previous run's numbers would be taken for
+        its own.
+        """
         state = self._frame.state
         if (sample := current_sample(self._frame)) is not None:
             if (requests := sample.of_node(self._node)) is not None:
@@ -126,6 +139,7 @@ class NodeValues:
                 yield self._cell("whole run", row.name)
                 yield self._cell("req/s", numbers.rate(outcome.rps_of(served)))
                 yield from self._latencies(served.p50_us, served.p99_us)
+                # The page lists the node's failures by cause above the grid. The same count is not repeated here.
                 listed_above = sum(group.count for group in row.failure_groups if group.node == self._node)
                 if not listed_above or listed_above != served.failed:
                     yield self._failed(served.failed)

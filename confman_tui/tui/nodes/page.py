@@ -1,4 +1,8 @@
-"""The texts of the node view. Each says what is unknown, and why."""
+"""The texts of the node view, which shows one node on the whole screen. Each says what is unknown, and why.
+
+Two sources know of a node. Its *view* (`NodeView`) comes from the status polls of its endpoint. Its *member*
+(`MemberHealth`) comes from the cluster's health check, which also knows members that have no endpoint here.
+"""
 
 from __future__ import annotations
 
@@ -135,6 +139,12 @@ class NodePage:
         return f"{numbers.log_time(fault.at, self._frame.now, 0)} {fault_text(fault, self._state.names)}, {ago} ago"
 
     def _health(self) -> Iterator[Content]:
+        """Yield why the node's polls fail or are missing, then the member's problem, and then the findings on it.
+
+        If the node's polls fail, their error takes the place of the member's problem, such as "down". A member that is
+        not polled has no such error, so its problem is shown. A member can have no problem although no request through
+        it is known to have succeeded. The page then says so, or the node would look healthy without proof.
+        """
         member = self._member
         if self._view is None:
             yield from self._note(_NO_MEMBER if member is None else _NOT_POLLED)
@@ -167,6 +177,8 @@ class NodePage:
             yield from self._note("no current sample")
         else:
             outcome = result.outcome
+            # "none" is certain only if each request is counted at some node, and none went to a load balancer, which
+            # may have passed it on to this node.
             is_known = sum(node.requests for node in outcome.by_node) == outcome.requests and not outcome.by_member
             yield from self._note(f"{'none' if is_known else 'not known by node'} in {result.shown_name}")
 
@@ -221,6 +233,6 @@ class NodePage:
 
 
 def _concerns(finding: HealthFinding, member: MemberHealth) -> bool:
-    """Return whether a finding is about the member, one of its links or alarms, or makes every node useless."""
+    """Return whether a finding is about the member, its links or its alarms, or is critical for the whole cluster."""
     is_its_own = member.name in finding.members or finding.topic in (member.alarms or ())
     return is_its_own or finding.severity is Severity.CRITICAL

@@ -214,6 +214,12 @@ class HistoryScreen(Dialog[None]):
         self._update_border_titles()
 
     def action_compare(self) -> None:
+        """Compare two runs or suites, chosen by the marks and the cursor.
+
+        Without a mark, the row at the cursor is compared with the previous comparable one. With one mark, the row at
+        the cursor is the second. With two marks, the cursor does not matter. The row that started earlier is always the
+        old side, in whatever order the two were marked.
+        """
         chosen = [row for row in self._rows if row.id in self._marked]
         cursor = self.table.run_at_cursor
         if not chosen and cursor is not None:

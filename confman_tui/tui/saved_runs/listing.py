@@ -274,7 +274,7 @@ _MINOR_PRIORITY = 5
 _MAX_TEXT_WIDTH = 80
 _EMPTY_CELLS = frozenset({"", numbers.UNKNOWN_TEXT})
 _UNREMARKABLE_PRIORITY = 9
-"""That of a count that is zero in every row, and of the cluster if there is only one."""
+"""The drop priority of a count that is zero in every row, and of the cluster's name if there is only one."""
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
@@ -322,7 +322,12 @@ def _min_name_width(rows: Sequence[RunRow]) -> int:
 
 
 def _columns_fitted_to(rows: Sequence[RunRow]) -> list[RunColumn]:
-    """Return the columns that have a value in these rows, each as wide as its widest cell."""
+    """Return the columns that have a value in these rows, each as wide as its widest cell.
+
+    A column that tells no rows apart, such as ``failed`` with 0 in every row or ``cluster`` with one name, is among the
+    first that a narrow table drops. If the suites take their p50 from different scenarios, the cells name those
+    scenarios, or the numbers would look comparable.
+    """
     if not rows:
         return [column for column in COLUMNS if column.title != STALL_COLUMN]
     are_suites_alike = bool(shared_p50_sources(row.suite for row in rows if row.suite is not None))

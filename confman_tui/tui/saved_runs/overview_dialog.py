@@ -139,7 +139,12 @@ class ComparisonOverviewDialog(ResultDialog):
         self.draw([graph])
 
     def _row_lines(self, width: int, room: int) -> list[Content]:
-        """Return the picture in ``room`` lines: with space between its rows, or with only those around the selected."""
+        """Return the lines of the bars, with their heading and legend, for ``room`` lines.
+
+        A high terminal gets a line of space between the rows. If the rows do not fit, only those around the selected
+        row are shown, with a line such as ``rows 3 to 7 of 12``. At least five rows are shown even if ``room`` is
+        smaller. Six are never cut, since that line would take the place of the sixth.
+        """
         bars = TextBars(self._picture, width - len(_CURSOR))
         rows = bars.rows
         below = bars.legend

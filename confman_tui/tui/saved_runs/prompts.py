@@ -43,6 +43,7 @@ class LabelDialog(FormDialog[str]):
 
 
 def delete_confirmation(to_delete: Sequence[RunRow], all_rows: Sequence[RunRow]) -> ConfirmDialog:
+    # A suite has no folder of its own, so its runs are listed. One of them may also be marked by itself.
     runs = (run for row in to_delete for run in (row.suite.runs if row.suite else [row]))
     ids = list(dict.fromkeys(run.id for run in runs))
     named = ids[:_MAX_LISTED_RUNS]

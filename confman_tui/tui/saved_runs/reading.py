@@ -113,9 +113,14 @@ def load_comparison_with_previous(
 
 
 def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
-    """Return the latest earlier run that ``compare`` accepts without ``--anyway``, other than the run's own repeats;
-    for a suite's run, preferably that of the previous suite. Raises `NoComparableRunError`, which says what rules out
-    the latest."""
+    """Return the latest earlier run that ``compare`` accepts without ``--anyway``.
+
+    The run's own repeats are passed over: run 3 of ``--repeat 3`` is not compared with run 2, which measured the same
+    thing. For a suite's run, the run of the previous suite is tried first, even if a single run of that scenario is
+    newer.
+
+    Raises `NoComparableRunError` if there is no such run. Its text says what rules out the first run that was tried.
+    """
     own = run.manifest
     earlier = [
         other
@@ -142,7 +147,7 @@ def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
 
 
 def _short_obstacle_text(error: UsageError) -> str:
-    """A toast has room for the remedy of one difference, but not for those of several."""
+    """Return why two runs can't be compared. A toast has room for the remedy of one difference, but not of several."""
     if isinstance(error, NotComparableError) and len(error.reasons) > 1:
         return f"The previous one differs in {'; '.join(error.reasons)}"
     return obstacle_text(error)

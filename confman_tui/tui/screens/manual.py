@@ -25,6 +25,12 @@ from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 MIN_WIDTH_FOR_CONTENTS = 140
 """In a terminal at least this wide, the table of contents is shown when the manual opens."""
 _REFERENCE_TABLE_PATTERN = re.compile(r"^\| (?:flag|field|column|term) \|.*\n\|-.*\n((?:\|.*\n)+)", re.MULTILINE)
+"""A Markdown table whose first column has one of these titles. Group 1 has the rows below the rule:
+
+    | field | type | meaning |
+    |---|---|---|
+    | `requests`, `failures` | number | All requests, and the failed ones among them. |
+"""
 
 
 def compact_tables(page: str) -> str:

@@ -153,7 +153,12 @@ class NodeLogsDialog(Dialog[None]):
         self.follow()
 
     def follow(self) -> None:
-        """Take in new lines, and choose the line at the dashboard's moment if that has moved."""
+        """Take in new lines, and choose the line at the dashboard's moment if that has moved. A timer calls this.
+
+        While the moment stays the same, the chosen line stays too, even one that the user has scrolled to. Its index is
+        looked up again whenever the rows are rebuilt, because new lines or another filter shift them. If the dashboard
+        points at a moment but no line is chosen yet, as with an empty log, each call tries again.
+        """
         state = self._state()
         pane = self._pane
         moment = self._moment()

@@ -51,6 +51,12 @@ class SeriesDialog(ResultDialog):
         return f"{trial} · {doing} · {shown_key('stop', state.keymap)} stops"
 
     def update_content(self) -> None:
+        """Show the series' progress while it runs, and its verdict only after its end.
+
+        A capacity search has no fixed number of steps, so its progress is the highest rate so far and the running
+        trial. Any other series counts its steps. A search that ended before its first result has only the reason for
+        that.
+        """
         series = self._state.series
         if series is None:
             return

@@ -67,9 +67,9 @@ class LogLine(EventLine):
     fault: Fault | None = None
     """The fault or undo that the line tells of."""
     explanation: str = ""
-    """That of `election`."""
+    """Why `election` happened; empty while it is in progress."""
     may_be_of_restart: bool = False
-    """Whether any restart has such lines, as nodes go down and come back."""
+    """Whether every restart of the cluster causes such lines, as nodes go down and come back."""
 
     @property
     def time_centiseconds(self) -> int:
@@ -88,11 +88,11 @@ class EventLog:
     def __init__(self) -> None:
         self.lines: deque[LogLine] = deque(maxlen=MAX_LINES)
         self.revision = 0
-        """Increases whenever the lines change."""
+        """A count of the changes to the lines, by which the panes know when to redraw."""
         self._restarts: tuple[ClusterRestart, ...] = ()
 
     def add_restart(self, restart: ClusterRestart) -> None:
-        """Let the restart's own line stand for those of its steps."""
+        """Note a restart of the cluster, so that `newest_first` hides the lines of its steps."""
         others = [known for known in self._restarts if known.down_at != restart.down_at]
         self._restarts = (*others, restart)[-_MAX_RESTARTS:]
         self.revision += 1
@@ -141,8 +141,14 @@ class EventLog:
         return clone
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
-        """Return a topic's lines (`PROBLEMS` includes all warnings), or with None all but redundant election steps.
-        The steps of a restart are only in `CLUSTER`."""
+        """Return the lines that the log's filter shows for a topic, or for None, which stands for all topics.
+
+        An election or a restart of the cluster causes many lines, its *steps*, and has one line that sums them up.
+
+        - None hides the steps of both.
+        - `CLUSTER` has all lines of its topic, and so is the place to see those steps.
+        - Any other topic hides the steps of a restart. `PROBLEMS` also has the warnings and errors of all other topics.
+        """
         if topic is Topic.CLUSTER:
             return tuple(line for line in reversed(self.lines) if line.topic is topic)
         lines = self._without_election_steps() if topic is None else self.lines
@@ -155,6 +161,12 @@ class EventLog:
         )
 
     def _without_election_steps(self) -> list[LogLine]:
+        """Return the lines, oldest first, without those that an election's own line sums up.
+
+        The user kills the leader n1, and n2 is elected. The election's line stands for the kill, for "n1 is down", for
+        the new term and for the write downtime. If n3 goes down meanwhile, that line stays: n3 is neither the lost
+        leader nor the fault's target, so the election's line would not tell of it.
+        """
         entries = sorted(
             ((line.election.origin, line) for line in self.lines if line.election is not None),
             key=lambda entry: entry[0],
@@ -166,6 +178,7 @@ class EventLog:
         def is_part_of_an_election(line: LogLine) -> bool:
             if line.fault is not None:
                 return line.fault in causes
+            # A step can only belong to the last election that began before it, or just after it.
             place = bisect_right(origins, line.at + _BEFORE_ELECTION_S) - 1
             if line.election_step_node is None or place < 0:
                 return False
@@ -195,7 +208,7 @@ _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 
 
 def _logged_fault(election: Election) -> Fault | None:
-    """Return the election's fault as `FaultCaused` has it: that of a command has the time of its effect."""
+    """Return the election's fault as `FaultCaused` has it, where a fault command has the time of its effect."""
     fault = election.fault
     if fault is None or fault.command is None:
         return fault

@@ -158,7 +158,12 @@ def time_left_text(steps: Steps, now: float) -> str:
 
 
 def progress_text(steps: Steps) -> str:
-    """Return ``round 2 of 5`` while that round runs, and ``2 of 5 rounds`` after it."""
+    """Return ``round 2 of 5`` while that round runs, and ``2 of 5 rounds`` after it.
+
+    The total is left out if it is unknown or has been exceeded, and after a command that ended as planned
+    (``5 rounds``). A drill that was stopped early keeps it (``2 of 5 rounds``). If the plan is only a maximum, ending
+    sooner is normal: the text says ``of at most`` or ``of about`` during the command, and has no total after it.
+    """
     count = len(steps.entries)
     planned = steps.planned
     if planned is None or count > planned or (steps.has_ended and (steps.may_end_sooner or count == planned)):

@@ -26,9 +26,16 @@ class WindowFitter:
         self.last_fitted_result: ScenarioResult | None = None
 
     def apply(self, event: Event, state: UiState) -> None:
-        """Adjust the window for an event already applied to ``state``. A window that shows a finished run returns to
-        the present when a run starts, a fault is injected or the leader is lost. A selected run stays in view
-        while a long command or a queue of scenarios goes on by itself."""
+        """Adjust the window for an event already applied to ``state``.
+
+        The first half keeps the window's current run up to date. The second half decides what is in view:
+
+        - When the session becomes idle with a new result, the window is fitted to that run.
+        - A fitted window returns to the present when a run starts, a fault is injected or the leader is lost.
+        - A run that the user has selected stays in view when the next run starts. While a long command goes on by
+          itself, it also stays through faults: the user can study round 1 while round 2 kills the leader. Only
+          `last_run` is cleared, so that Escape leads to the present.
+        """
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.shown_name, event.at, planned_s)

@@ -52,6 +52,11 @@ class SegmentWriter:
         self.parts: list[str] = []
 
     def write(self, segments: Iterable[Segment]) -> None:
+        """Append the segments to `parts`, with an escape code before each one whose style differs from the last.
+
+        Control segments, such as cursor moves, pass unchanged and leave the style as it is. A link is no SGR attribute,
+        so it is opened and closed around its own segment (OSC 8).
+        """
         system, parts, now = self._system, self.parts, self._current
         for text, style, control in segments:
             if not text or control:

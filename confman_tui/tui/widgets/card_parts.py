@@ -86,7 +86,12 @@ def state_text(view: NodeView, frame: Frame) -> str:
 
 
 def status_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Part]:
-    """Return the card's first line: the node's load, term and health, or for how long its polls have failed."""
+    """Return the card's first line: the node's load, term and health, or for how long its polls have failed.
+
+    A node whose polls fail shows its term only as "last seen in". A follower names its leader only if that leader does
+    not respond or no longer leads. During a run the load needs the room: the term is then dropped sooner, and the time
+    of the last change of state is left out.
+    """
     if view.state is NodeState.UNKNOWN:
         return [Part("not polled yet", theme.dim)]
     load = card_load_parts(frame, view, theme)

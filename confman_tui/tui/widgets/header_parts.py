@@ -1,4 +1,8 @@
-"""The pieces of the header's text: write status, leader, activity, load generator and cluster settings."""
+"""The pieces of the header's text: write status, leader, activity, load generator and cluster settings.
+
+`header.Header` puts them into lines for each frame. Most are `Part`s, whose rank says how soon a narrow terminal
+shortens or drops them. A *badge* is a part on a coloured background.
+"""
 
 from __future__ import annotations
 
@@ -127,6 +131,13 @@ def _reads_badge(sample: SecondSample | None, theme: ThemeStyles) -> Part | None
 
 
 def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Part:
+    """Return the leader's badge for read-only monitoring, where it takes the place of `writes_badge`.
+
+    Not seeing a leader does not prove that there is none. So the alarm "NO LEADER" comes after the cases in which the
+    cluster may be fine: a majority throttles or denies the polls, all nodes refuse connections (a tunnel may have
+    closed), the polls fail and no member confirms the loss, or the leader may be a member that is not among
+    ``--nodes``.
+    """
     view = summary.view
     state = frame.state
     if view is None:
@@ -165,6 +176,13 @@ def _leader_part(text: str, style: str, *, short: str = "") -> Part:
 
 
 def leader_status(state: UiState, theme: ThemeStyles) -> Part:
+    """Return who leads, or why no leader is known. It is shown beside `writes_badge`.
+
+    As in `leader_badge`, "no leader" comes after the cases in which there may be a leader that we can't see. One more
+    such case is the silent leader. Under heavy load, a poll of n1 may time out although n1 still leads. Until more than
+    its failed polls shows the loss, the text is "no status from leader n1". That doubt does not apply if this program
+    has itself ended or paused every node.
+    """
     view = state.view
     if view is None:
         return Part("")
@@ -258,7 +276,11 @@ def _phase_progress_parts(frame: Frame, theme: ThemeStyles, width: int, *, bar_r
 
 
 def activity_parts(frame: Frame, theme: ThemeStyles, width: int) -> list[Part]:
-    """Return pieces that show what the session is doing, its progress if known, and the key that stops it."""
+    """Return pieces that show what the session is doing, its progress if known, and the key that stops it.
+
+    A scenario's run has a progress of its own. A drill's load is a run too, but the drill's progress is its round. Any
+    other busy phase, such as seeding, shows its counts or its elapsed time.
+    """
     state = frame.state
     if frame.quit_started_at is not None:
         return _quitting_parts(frame, frame.now - frame.quit_started_at, theme, width)
@@ -275,11 +297,13 @@ def activity_parts(frame: Frame, theme: ThemeStyles, width: int) -> list[Part]:
     if state.phase in (Phase.IDLE, Phase.CLOSED):
         return [Part(word, theme.dim, rank=PartRank.SUPPORTING)]
     if state.phase is Phase.OFFLINE:
+        # If no node responds, the left side of the same line says so already.
         return [] if state.is_unreachable else [Part("offline", f"bold {theme.alarm}", rank=PartRank.PRIMARY)]
     parts = [Part(f"▸ {word}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
     parts += _phase_progress_parts(frame, theme, width, bar_rank=PartRank.EXTRA)
     parts += _next_scenario_parts(state, theme)
     if not state.is_replay:
+        # While a requested run waits for the seeding (its `after` is empty), the stop key cancels that run.
         does = "cancels" if state.deferred_run is not None and not state.deferred_run.after else "stops"
         parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", theme.dim, rank=PartRank.HINT))
     return parts
@@ -311,6 +335,13 @@ def _next_scenario_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
 
 
 def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) -> list[Part]:
+    """Return the running scenario's name, progress and settings.
+
+    The warm-up and the measurement each have their own bar and clock: 7 s into a run with 5 s of warm-up and 30 s of
+    measurement, the clock has 2 of 30 s. A run that ends after a number of requests counts those instead. A run without
+    a planned end has no bar. When the time is up, the clock stops at the planned length. If requests are still in
+    flight a second later, the text says that the run is stopping, and how many it waits for.
+    """
     state = frame.state
     assert row.start_event is not None
     elapsed = row.elapsed_s(frame.now)
@@ -356,7 +387,14 @@ def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) 
 
 
 def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
-    """Return what limits the run, as a badge; or else what filled the machine or the generator in the last second."""
+    """Return what limits the load on this machine. Of three signs, the strongest is shown:
+
+    1. The run has been limited for some seconds. This gets a badge, with the reason and any advice.
+    2. Only the last second had a bottleneck.
+    3. The machine's CPU is full, although the last second shows no bottleneck of the load.
+
+    Without any of these, only a verbose dashboard shows something: the generator's diagnostics.
+    """
     sample = frame.live_sample
     limit = frame.state.generator_bound if frame.state.phase in LOAD_PHASES else None
     used = frame.state.generator_sample

@@ -83,6 +83,15 @@ class EventLogPane(Lines, can_focus=True):
         self._filter_key = ""
 
     def show(self, frame: Frame) -> None:
+        """Take the entries from the frame's log, if the log or the filters have changed.
+
+        With the same entries, the pane is redrawn only if a node's state or a health finding has changed, since a
+        line's level can depend on those.
+
+        New lines arrive at the top. A pane whose cursor is on the newest line follows them. If the user has moved down,
+        as to the third entry, and two lines arrive, the cursor stays on that entry, which is then the fifth. A new
+        filter or search starts at the newest line again.
+        """
         self._filter_key = shown_key("filter", frame.state.keymap)
         log = frame.state.log
         stamp = (log.revision, self.topic, self.searched_words)

@@ -81,7 +81,12 @@ def _nothing_listens_texts(view: ClusterView) -> Iterator[str]:
 
 
 def _paragraphs(state: UiState, theme: ThemeStyles) -> Iterator[tuple[str, str]]:
-    """Yield (text, style) of what is known about the nodes, the most important first."""
+    """Yield (text, style) of what is known about the nodes, the most important first.
+
+    If every node refuses connections, one sentence says that nothing listens, and the advice follows. Otherwise the
+    phase's detail comes first, and then an entry for each group of nodes with the same state and error. An error that
+    the detail has already is not repeated.
+    """
     view = state.view
     hint = _HINT_WITH_FORM if state.can_change_endpoints else _HINT
     if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):

@@ -65,7 +65,12 @@ def _step_parts(frame: Frame, steps: Steps, theme: ThemeStyles) -> list[Part]:
 
 
 def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], theme: ThemeStyles) -> list[Part]:
-    """Return what ran. The header names a running scenario, and the verdict line usually the last one."""
+    """Return the start of the line: which run its metrics are of, and that run's users and rate.
+
+    The line is short, so it does not repeat a name. The header names a running scenario, and the verdict line usually
+    the last one. The name and verdict are here only if the verdict line has another subject: several runs together, or
+    a later incident. A run that the user has selected is always named, and a long command shows its progress instead.
+    """
     parts = []
     if frame.selected is not None:
         parts.append(Part(distinct_name(row, frame.state), theme.text))

@@ -1,4 +1,9 @@
-"""The dashboard's table of scenarios, with their live metrics or results."""
+"""The dashboard's table of scenarios, with their live metrics or results.
+
+The table shows one of two lists: the scenarios, or the *steps* of a long command, such as a drill's rounds or a hunt's
+trials. The steps come after the last scenario, so the arrow keys lead from one list to the other. A row's *mark* is the
+result of its comparison with an earlier run.
+"""
 
 from __future__ import annotations
 
@@ -87,7 +92,11 @@ class ScenarioTable(FrameLines, can_focus=True):
             self.redraw()
 
     def _update_hint(self, frame: Frame, width: int) -> None:
-        """Put a warning into the lower border, what the selected row is compared with, and why rates are dimmed."""
+        """Put the notes that have no room in a row into the table's lower border.
+
+        These are: that the selected row is from before a hunt or an experiment, a run's warning, the limits of this
+        machine that steps have met, the run that the selected row is compared with, and why rates are dimmed.
+        """
         state = frame.state
         row = self._selection.at_cursor(state)
         parts = _warning_parts(state, row) if isinstance(row, Row) else []
@@ -114,10 +123,15 @@ class ScenarioTable(FrameLines, can_focus=True):
         self.redraw()
 
     def on_click(self, event: Click) -> None:
+        """Start a scenario if its hotkey was clicked, in its row or in the line of keys.
+
+        A click elsewhere on a row selects that row, or opens it if it was selected already.
+        """
         spot = event.get_content_offset(self)
         if spot is None or self._frame is None:
             return
         key = self._visible_keys[spot.y - 1] if 0 < spot.y <= len(self._visible_keys) else None
+        # Only a scenario's entry has a string as its key. A step has no hotkey.
         if isinstance(key, str) and spot.x < HOTKEY_COLUMN_WIDTH:
             self.post_message(self.RowStarted(key))
         elif key is not None:
@@ -151,7 +165,12 @@ class ScenarioTable(FrameLines, can_focus=True):
         self._visible_keys = keys[first : first + rows]
 
     def _update_title(self, frame: Frame, listed_steps: Steps | None, total: int, width: int) -> None:
-        """Name what is listed, and the way to the other list. A running command's progress is shown over both."""
+        """Name the list that is shown, and say where the arrow keys lead. ``total`` is the length of that list.
+
+        ``listed_steps`` is None while the scenarios are shown. A running command's progress is in the title of both
+        lists. The hint at the end names the other list if that has entries: during a drill, the scenarios' title points
+        down to "rounds", and the rounds' title up to "scenarios". Otherwise it says that the arrows scroll or select.
+        """
         steps = frame.state.steps
         parts = [Part("scenarios"), Part("latency in ms", rank=PartRank.SUPPORTING)]
         if listed_steps is not None:
@@ -244,6 +263,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         running = row.status is RowStatus.RUNNING
         marker = RUNNING_MARKER if running else "  "
         styles = {"failed": f"bold {theme.alarm}"} if row.failures else {}
+        # A row that is queued again still has its last verdict, which must not be taken for the next run's.
         if row.verdict is not None and row.status not in (RowStatus.RUNNING, RowStatus.QUEUED):
             badge = badge_of(row.verdict)
             marker = f"{badge.glyph} "
@@ -254,6 +274,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
             *(fields.get(column.title, "") for column in columns),
         )
+        # Only a row from before a hunt or an experiment has a history of its own. It is dimmed as out of date.
         is_current = row.status is not RowStatus.NOT_RUN and row.history is None
         base = theme.accent if running else (theme.text if is_current else theme.dim)
         if row.is_paced_by_think_time:

@@ -1,7 +1,10 @@
 """Words what has no verdict yet: a drill's rounds, and the elections, write downtime and client stall so far.
 
-The line speaks of one thing. If the latest incident is an election, it has that election's numbers and no others. If
-not, or between a drill's elections, it names no election, and has the longest downtime and stall after "so far".
+The texts go into the dashboard's verdict line ("the line" below). An *incident* is an election, a write downtime or a
+client stall. The line has one subject, so that numbers of different incidents are not read as belonging together:
+
+- If the latest incident is an election, the line has that election's numbers and no others.
+- Otherwise, and between a drill's elections, it names no election, and has the longest downtime and stall so far.
 """
 
 from __future__ import annotations
@@ -79,8 +82,8 @@ def _has_verdict(state: UiState) -> bool:
 def _keeps_verdict(frame: Frame, *, has_election: bool) -> bool:
     """Return whether the verdict of what ran last stays on the line, whatever has happened since.
 
-    - One that failed or is inconclusive always stays.
-    - Any other gives way to an election, and to a new fault.
+    - A failed or inconclusive verdict always stays.
+    - Any other verdict gives way to an election, and to a new fault.
     - A downtime alone is left to the header and the event log. A node that is restarted after the run holds up writes
       for a moment, and the user still wants to read what its kill has cost.
     """
@@ -93,7 +96,7 @@ def _keeps_verdict(frame: Frame, *, has_election: bool) -> bool:
 
 
 def _incidents_of(election: Election, frame: Frame, outages: Sequence[Outage], stalls: Sequence[Stall]) -> Incidents:
-    """Return the election with what is its own; nothing if the line has moved on to the totals."""
+    """Return the election with its own downtime and stall; nothing if the line should show the totals instead."""
     is_ongoing = election is frame.state.ongoing_election
     end = frame.now if is_ongoing else election.origin + election_duration_s(election)
     starts = [*(outage.start for outage in outages), *(stall.start for stall in stalls)]
@@ -116,7 +119,15 @@ def _is_news(election: Election, timeline: RunTimeline) -> bool:
 
 
 def incident_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
-    """Return the last election or else the totals, as far as no verdict covers them."""
+    """Return the last election or else the totals, as far as no verdict covers them.
+
+    The parts are empty if the line should keep its verdict, and during a restart between runs, which is no write
+    downtime.
+
+    A client stall comes first if it is more than a second longer than the write downtime. If writes resume after 1.2 s
+    but some users wait for 7 s, the downtime alone would understate what clients felt. A shorter stall comes last, and
+    a negligible one is left out.
+    """
     incidents = incidents_since(frame)
     if not incidents and (_has_verdict(frame.state) or _may_be_restarting(frame)):
         return []
@@ -199,7 +210,8 @@ def _election_parts(frame: Frame, election: Election, count: int, theme: ThemeSt
             parts.append(Part(f"elected {seconds(times.elected_s)}", f"bold {theme.good}", rank=PartRank.SUPPORTING))
         rank = PartRank.FINE_DIAGNOSTIC if times.serves_at_once else PartRank.CONTEXT
         parts.append(Part(f"serving {seconds(times.serving_s)}", theme.text, rank=rank))
-    elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
+    elif is_ongoing and state.open_downtime is None and state.watch_summary is None:
+        # An open downtime has a running time of its own, as has the header in read-only monitoring.
         elapsed = numbers.short_seconds(frame.now - election.origin)
         parts.append(Part(f"for {elapsed}", f"bold {theme.alarm}", rank=PartRank.SUPPORTING))
     return parts

@@ -1,4 +1,8 @@
-"""The line below the picture: the verdict, what faults cost the clients, and whether writes were lost."""
+"""The dashboard's line below the graphs: the verdict, what faults cost the clients, and whether writes were lost.
+
+An *incident* is an election, a write downtime or a client stall that no verdict covers yet; `so_far` words those. A
+*tile* is one of the main metrics in a result's `Headline`. The *row* is the run's line in the scenario table.
+"""
 
 from __future__ import annotations
 
@@ -148,6 +152,19 @@ def _runner_parts(runner: RunnerStatus, theme: ThemeStyles) -> list[Part]:
 
 
 def verdict_line_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
+    """Return the parts of the verdict line. The first of these subjects that applies is shown:
+
+    1. The finished run or step that the user has selected in the table.
+    2. In read-only monitoring, which has no verdict: the incidents.
+    3. A hunt's or an experiment's answer. While the runner runs, its steps' incidents do not replace that answer. After
+       its end, a new incident does.
+    4. A running drill or scenario, with its incidents so far.
+    5. An incident outside a run, as when the user kills the leader of an idle cluster.
+    6. The verdict of what ran last.
+
+    In 4 and 5 the line says that lost writes are not checked, so that its silence is not read as "none lost". Only a
+    drill whose next round has to wait leaves that out, and says what the round waits for.
+    """
     if frame.selected is not None:
         parts = _selected_parts(frame, frame.selected, theme)
         if isinstance(frame.selected, Row) and frame.selected.history is not None and frame.state.earlier is not None:

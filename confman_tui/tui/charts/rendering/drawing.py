@@ -30,6 +30,7 @@ from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, EIGHTHS, Cell, Cells
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer, Point, Rows
 
 _ANSI_STYLE_SEQUENCE = re.compile(r"\x1b\[([0-9;]*)m")
+"""Such as ``ESC[38;5;17m``, which sets colour 17. Group 1 has the codes."""
 _FIRST_ROLE_COLOR = 16
 """Role number n is passed through plotext as 256-colour index 16 + n; plotext treats lower ones as theme colours."""
 _DOT_ROWS = 4

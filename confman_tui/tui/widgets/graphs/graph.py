@@ -74,7 +74,12 @@ class LiveHistogram(ResultGraph):
     _last_drawn_inputs: object = None
 
     def show_run(self, frame: Frame) -> None:
-        """Show the selected, current or last run; redraw only after a new one-second sample or for another run."""
+        """Show the latencies of the selected run, else of the running one, else of the last.
+
+        A running scenario has only its last seconds in the graph, and a finished run all its requests. Until a new run
+        has its first one-second sample, the last run stays. The graph is redrawn only after a new sample or for another
+        run.
+        """
         row = frame.state.running_row
         ended = frame.state.last_ended_row
         last = ended.result if ended else None

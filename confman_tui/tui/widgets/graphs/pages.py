@@ -87,7 +87,12 @@ class GraphPages:
 
     @property
     def plots(self) -> tuple[TimePlot, ...]:
-        """All graphs that have something to show, the most important first."""
+        """All graphs that have something to show, the most important first.
+
+        The first graphs depend on the session. Read-only monitoring sends no load, so it has the commits, the members'
+        own values and the ping. A session in which no load has run yet has only the ping. Any other begins with the
+        load's throughput and latency. The graphs of the nodes' metrics and processes follow in all three.
+        """
         reported = [plot for plot in self._metric_plots if plot in self._reported]
         of_members = [plot for plot in reported if plot.metric.source is MetricSource.HEALTH]
 
