@@ -1,4 +1,8 @@
-"""Removes the benchmark's data when a session ends, and says what stays on the cluster."""
+"""Removes the benchmark's data when a session ends, and says what stays on the cluster.
+
+Two things can stay: keys that the cleanup did not remove, and faults on the user's own nodes that are not undone. A
+`FaultCycle` follows one fault from its injection to the node's recovery.
+"""
 
 from __future__ import annotations
 
@@ -90,7 +94,14 @@ def impaired_nodes_text(injector: FaultInjector) -> str:
 
 
 def _may_be_in_force(cycle: FaultCycle) -> bool:
-    """Return whether the fault is not known to be over. A cut link may be in force although polls did not show it."""
+    """Return whether the fault is not known to be over.
+
+    A fault is over if it was undone, if the node came back or recovered, or if the undo command finished without an
+    error.
+
+    If a fault's effect was never seen, its kind decides. After a kill or a SIGSTOP, the node was seen to keep running,
+    so there is nothing to undo. A cut link may be in force although the polls did not show it, so it is still reported.
+    """
     if cycle.undo_applied or cycle.returned_early_at is not None or cycle.recovered_at is not None:
         return False
     command = None if cycle.undo is None else cycle.undo.command
@@ -100,6 +111,12 @@ def _may_be_in_force(cycle: FaultCycle) -> bool:
 
 
 def _impaired_node_text(injector: FaultInjector, cycle: FaultCycle) -> str:
+    """Say what state the node is in, and whether it will be restored without the user.
+
+    A pause or a cut link is always being undone: "... is still paused and is being restored". A killed node is being
+    restored only if its fault has a time limit, a restart is possible or under way, and the undo has not failed.
+    Otherwise the node "is left down", and the user has to start it.
+    """
     kind = cycle.fault.kind
     state = "down" if kind.ends_process else PAST_TENSE[kind]
     has_restart_command = FaultKind.RESTART in injector.fault_methods.commands

@@ -1,4 +1,9 @@
-"""Compares hashes of the members' data, for `status`, the members dialog and before the first write."""
+"""Compares hashes of the members' data, for `status`, the members dialog and before the first write.
+
+An etcd member can hash its keys up to a *revision*, the number that rises with each change of the data. Two hashes are
+comparable only if they cover the same revisions: both members must hash up to the same revision, and must have
+compacted (dropped old versions of keys) up to the same revision. If comparable hashes differ, the data has diverged.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +28,15 @@ _LATEST_REVISION: Final = 0
 async def with_data_compared(
     cluster: MonitoredCluster, health: ClusterHealth, *, user_requested: bool
 ) -> ClusterHealth:
-    """Compare the members' data hashes and return the new health, with the reason for anything not compared."""
+    """Compare the members' data hashes and return the new health, with the reason for anything not compared.
+
+    Nothing is hashed if the system has no hashes, if there is only one member, or if the members contradict each other
+    already. Unless ``user_requested``, nothing is hashed either if any member's database has 100 MB or more.
+
+    Otherwise each working voter with an endpoint is asked. A voter whose hash is missing or not comparable is named in
+    ``data_not_compared``, so that it does not pass for equal. Example: n1 has compacted up to revision 2, and n2 and n3
+    up to revision 5. Only n2 and n3 are compared, and the health names "data hashes of n1" as not compared.
+    """
     signs = signs_of(cluster.system)
     tracker = cluster.monitor.health.tracker
     if signs is None or signs.data_hash is None:
@@ -102,9 +115,12 @@ async def compare_and_describe(cluster: MonitoredCluster) -> str:
 async def _hashes_at_one_revision(
     cluster: MonitoredCluster, data_hash: DataHash, urls: Sequence[str]
 ) -> list[HashResponse | str]:
-    """Return each member's newly computed hash, or an error message. Only a hash of the latest revision is certain to
-    be new: for the revision of its last compaction, etcd returns the hash that it stored then. So a revision is named
-    only to the members that are ahead of the others."""
+    """Return each member's newly computed hash, or an error message.
+
+    Only a hash of the latest revision is certain to be new: for the revision of its last compaction, etcd returns the
+    hash that it stored then. So each member first hashes its own latest revision, and only the members that are ahead
+    are asked again. If n1, n2 and n3 are at revisions 9, 7 and 8, then n1 and n3 hash once more, up to revision 7.
+    """
     latest = await asyncio.gather(*(_request_data_hash(cluster, data_hash, url, _LATEST_REVISION) for url in urls))
     revision = min((response.latest_revision for response in latest if isinstance(response, HashResponse)), default=0)
 

@@ -1,4 +1,9 @@
-"""Identifies the cluster from the settings: its nodes, system, protocol and credentials."""
+"""Identifies the cluster from the settings: its nodes, system, protocol and credentials.
+
+This is the first step of connecting, before any node is polled. The *system* is the store that the nodes run, such as
+Confman or etcd. ``--system`` names it; otherwise it is detected from the nodes' responses. A *local cluster* is one
+that this program has started.
+"""
 
 from __future__ import annotations
 
@@ -54,7 +59,17 @@ class IdentifiedCluster:
 
 
 def nodes_of(settings: Settings) -> tuple[str, ...]:
-    """Return the nodes of ``--nodes`` or ``--host``, or the system's defaults. Raises UsageError if malformed."""
+    """Return the nodes of ``--nodes`` or ``--host``, or the system's defaults. Raises UsageError if malformed.
+
+    Without ``--nodes``, the nodes are guessed: one host, with each default port of a system.
+
+    - If the system is built in or still to be detected, the port of ``--host`` selects the ports: ``--host
+      http://db:2379`` gives etcd's db:2379, db:22379 and db:32379. ``--system etcd`` without ``--host`` gives these
+      ports on 127.0.0.1.
+    - A user's plug-in declares its own ports. If it declares none, ``--nodes`` is required.
+
+    ``--host`` also names the node that gets the first user, so a value other than its default must be among the nodes.
+    """
     host = settings.host
     is_default = settings.host == BY_NAME["host"].default
     given = settings.host_given or not is_default
@@ -107,7 +122,14 @@ async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> Ident
 async def _detect_system(
     settings: Settings, nodes: tuple[str, ...], tls: SSLContext, configured: System | None, *, is_local_cluster: bool
 ) -> tuple[DetectedSystem | None, EtcdProtocolSupport]:
-    """Return (the system, or None if no node responds; the protocols served, if the system is etcd)."""
+    """Return (the system, or None if no node responds; the protocols served, if the system is etcd).
+
+    A cluster that is configured as Confman is not probed here. Any other is first probed over HTTP. A failure of that
+    probe is held back, because an etcd with ``--enable-grpc-gateway=false`` can only be recognized over gRPC.
+
+    If no system is found, the endpoints are diagnosed, and a permanent error is raised. Nodes that are merely down are
+    no error, because they may still start.
+    """
     found = None
     failure = None
     served = EtcdProtocolSupport()
@@ -139,8 +161,14 @@ def _pick_protocol(settings: Settings, system: System, served: EtcdProtocolSuppo
 
 
 async def find_cluster(settings: Settings, local_nodes: tuple[str, ...] = ()) -> IdentifiedCluster:
-    """Identify the nodes of the settings, or ``local_nodes`` (Confman by default). Raises UsageError for an
-    invalid node or setting or for mixed clusters, and ClusterError if the system is unknown."""
+    """Identify the nodes of the settings, or ``local_nodes`` (Confman by default). Raises UsageError for an invalid
+    node or setting or for mixed clusters, and ClusterError if the system is unknown.
+
+    If no node responds, the result is a guess: the system of ``--system``, else etcd with ``--protocol grpc``, else
+    Confman. A guess is marked ``assumed``, so that the caller can identify the cluster again if the nodes come up as
+    something else. That includes ``--system etcd``, where the protocol is still unknown. A local cluster is never
+    ``assumed``.
+    """
     nodes = local_nodes or nodes_of(settings)
     if not local_nodes:
         await _require_resolvable(nodes, settings)
@@ -187,6 +215,8 @@ def _reject_unsupported_settings(settings: Settings, system: System, *, is_local
         offered = f"offer {' or '.join(facts.consistencies)}"
         alone = "have no consistency option; leave it out"
         raise UsageError(f"--consistency: {facts.title}'s nodes {offered if facts.consistencies else alone}")
+    # A payload above `largest_value` is refused only if it can't fit. On etcd and Consul, that limit is only the
+    # server's default, and `preflight` tests the real limit. Confman's limit applies to the compressed value.
     largest = max((settings.payload_bytes, *settings.payload_steps))
     compressible = (is_local_cluster and settings.launch_spec is None) or settings.payload_kind == "json"
     may_fit = isinstance(system, LimitsValues) or (facts.compresses and compressible)

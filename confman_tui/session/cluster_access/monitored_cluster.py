@@ -173,7 +173,18 @@ class MonitoredCluster:
 
     async def _refuse_wrong_endpoints(self) -> None:
         """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
-        a wrong system instead, as long as one endpoint responds."""
+        a wrong system instead, as long as one endpoint responds.
+
+        The first polls tell three kinds of bad endpoints apart:
+
+        - The endpoint is another system, or its certificate is not accepted.
+        - The endpoint has only ever responded with errors. If n3 sends a 500 to every poll while n1 and n2 respond, n3
+          may be a stuck follower, or any other server. ``status``, ``watch`` and the dashboard go on and show n3 as
+          failed. A headless run is refused.
+        - The endpoint rejects the credentials. That is an error here only if no node reports its status.
+
+        If no node responds and the client certificate has expired, the error names the certificate as the likely cause.
+        """
         view = self.monitor.view
         now = self._clock()
         unidentified = self._errors_of_unidentified_nodes()

@@ -21,7 +21,9 @@ the quorum guard looks at the new one."""
 _OF_OLD_ENDPOINTS = ("host", "context", "seed", *_PERMISSIONS)
 _CREDENTIALS = {"api-key": "API key or token", "user": "user and password", "cert": "client certificate"}
 _USER_AND_PASSWORD = re.compile(r"(^|://)(?:(?!://).)*@")
+"""Matches ``://user:pass,word@`` in ``http://user:pass,word@a:1``. A password may contain a comma."""
 _QUERY = re.compile(r"[?#][^,]*")
+"""Matches ``?token=x`` in ``http://a:1?token=x,b:2``: a query or fragment, up to the next endpoint."""
 
 
 def endpoints_of(settings: Settings) -> tuple[str, ...]:

@@ -1,4 +1,8 @@
-"""Loads the configured system, rejects settings that its plug-in doesn't support, and runs the plug-in's setup."""
+"""Loads the configured system, rejects settings that its plug-in doesn't support, and runs the plug-in's setup.
+
+A *plug-in* is Python code that tells this program how to talk to a store. `find_cluster` calls `run_setup` and
+`try_reads` before any node is polled. Both return options, which are added to the name by which the system is loaded.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,15 @@ def configured_system(name: str, settings: Settings) -> System:
 
 async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
     """Run `Plugin.setup` and return the options that it detected. Commands that write retry for up to ``--wait``
-    seconds until a node responds; other commands try each node once."""
+    seconds until a node responds; other commands try each node once.
+
+    A command that writes needs the setup to succeed, so any error that a retry can't fix ends the command. A command
+    that only monitors must also show a broken cluster, so it goes on without options. It ends only if the plug-in
+    raises `PluginError` on purpose.
+
+    If the only endpoint responds that it can't serve, it may be a load balancer that has picked a bad member, such as a
+    sealed Vault. A command that only monitors then tries more connections to that endpoint.
+    """
     system, writing = client.system, not settings.traits.only_monitors
     if not isinstance(system, PluginSystem) or not system.guard.supports("setup"):
         return {}
@@ -71,15 +83,22 @@ def _detected_options(detected: Mapping[str, object] | None) -> dict[str, str]:
 
 async def try_reads(client: ClusterClient, nodes: Sequence[str], timeout_s: float) -> dict[str, str]:
     """Read a missing key through each node with a user's plug-in. Return the option `LEADER_ONLY` if the leader serves
-    the read and every follower that responds declines it. Raises PluginCallError for a mistake in the plug-in."""
+    the read and every follower that responds declines it. Raises PluginCallError for a mistake in the plug-in.
+
+    Some stores serve reads only on the leader. With `LEADER_ONLY`, such a store is read there, so that its followers'
+    refusals are not taken for failures. The option needs evidence from both roles: if n1 leads and serves the read, n2
+    declines it and n3 times out, the option is set. If n3 serves the read too, or no follower responds, it is not set.
+    """
     system = client.system
     if not isinstance(system, PluginSystem) or system.facts.name in SYSTEMS:
         return {}
     statuses = await asyncio.gather(*(_status_of(client, node, timeout_s) for node in nodes))
     responding = {node: status for node, status in zip(nodes, statuses, strict=True) if status is not None}
+    # Some stores report only whether a node leads. Their followers count as ready as soon as some node leads.
     has_only_roles = any(status.leads and status.has_only_role for status in responding.values())
     ready = [node for node, status in responding.items() if status.ready or (has_only_roles and status.has_only_role)]
     served = await asyncio.gather(*(_serves_read(client, node, timeout_s) for node in ready))
+    # Each pair is (the node leads, the node serves the read).
     found = {(responding[node].leads, serves) for node, serves in zip(ready, served, strict=True) if serves is not None}
     leader_only = found == {(True, True), (False, False)} and not system.facts.any_node_writes
     return {LEADER_ONLY: "yes"} if leader_only else {}

@@ -158,6 +158,15 @@ class CpuMeter:
             self._children = {pid: self._children.get(pid, child) for pid, child in found.items()}
 
     def _find_node_processes(self, at: float) -> None:
+        """Update the process of each node that runs on this machine.
+
+        If this program runs the nodes, it knows their pids, and follows each restart or exit at once. The nodes are
+        removed from ``_children``, so that their CPU use does not count as this program's.
+
+        Otherwise a node's process is found by its port, which is slow. So only nodes that respond and have no known
+        process are searched for. While one stays missing, the pause between searches doubles: 6 s, 12 s, and so on up
+        to 60 s.
+        """
         if self._get_local_cluster_pids is not None:
             pids = self._get_local_cluster_pids()
             for node, pid in pids.items():

@@ -1,4 +1,11 @@
-"""Keeps a live session's events and diagnoses up to date, since logs and metrics can arrive after an election."""
+"""Keeps the events and diagnoses of a live session's elections up to date, since logs and metrics can arrive after an
+election.
+
+An election's *events* are the steps of its timeline, and its *diagnosis* names the possible causes, from the
+*evidence*: polls, metrics and logs. A write downtime of over 2 s that no election explains gets a diagnosis too. Both
+are refreshed for a while; then their evidence is final, and is emitted once to be saved. An election is identified by
+its ``origin``, the time from which its steps are measured, and a downtime by its start.
+"""
 
 from __future__ import annotations
 
@@ -23,10 +30,10 @@ from confman_tui.session.events import DowntimeDiagnosed, ElectionAdvanced, Elec
 FINAL_AFTER_S = 2 * LATE_REPORT_S
 """This long after its last step, an election's events no longer change."""
 _MAX_REFRESHED = 3
-"""Of elections, and of downtimes. In a storm, the earlier ones stay as they are."""
+"""Only this many of the latest elections are refreshed, and as many downtimes. Earlier records stay as they are."""
 _MAX_RECENT_ELECTIONS = 100
 _REST_PER_ENTRY_S = 0.01
-"""Updates take time from the load, so those with many events or much evidence come less often."""
+"""The pause after an update, for each event, poll and reading that it handled. Updates take time from the load."""
 _FIRST_SCRAPES_S = 2.0
 """The diagnosis of a downtime waits this long after its end, for the metrics that will probably decide it."""
 
@@ -39,17 +46,18 @@ def _logged_count(election: Election) -> int:
 
 
 class ElectionRecords:
-    """Used on the session's loop."""
+    """Adds late events and evidence to the recent elections and write downtimes. Used on the session's loop."""
 
     def __init__(self, sources: ElectionSources) -> None:
         self.sources = sources
         self._revision = 0
+        """`ElectionSources.revision` at the last update: a count of the sources' changes, not a store's revision."""
         self._next_update_at = -inf
         self._in_progress: Election | None = None
         self._of_downtimes: dict[float, ElectionDiagnosis] = {}
         """The diagnoses that were reported for the downtimes that are still refreshed, by their start."""
         self._unsaved: dict[float, RecordedEvidence] = {}
-        """The latest evidence for each loss that is still refreshed, by its origin."""
+        """The latest evidence for each election or downtime that is still refreshed, by its origin or start."""
         self._saved_count = 0
 
     def of_finished(self, election: Election, reported: Sequence[Election]) -> Election:
@@ -60,7 +68,8 @@ class ElectionRecords:
         return _with_record_of(known, election)
 
     def of_unfinished(self, election: Election, now: float) -> Election:
-        """Return the election with its events so far. Those of a storm are left to `updates`."""
+        """Return the election with its events so far. If it has so many that some are left out, it keeps the events
+        that were last reported, and only `updates` refreshes them."""
         reported = self.with_reported_events(election)
         if reported.context.events_left_out:
             return reported
@@ -74,7 +83,8 @@ class ElectionRecords:
         return _with_record_of(known, unfinished)
 
     def is_update_due(self, now: float) -> bool:
-        """Return whether there is news, or a diagnosis is open: that a node stays as it is can be evidence too."""
+        """Return whether `updates` should be called: the sources have news, or a diagnosis is still open. An open
+        diagnosis can change without news, because a node that stays in its state is evidence too."""
         return now >= self._next_update_at and (self.sources.revision != self._revision or bool(self._unsaved))
 
     def updates(
@@ -132,6 +142,12 @@ class ElectionRecords:
     def _downtime_updates(
         self, windows: Sequence[WriteWindow], now: float, *, is_concluding: bool
     ) -> Iterator[DowntimeDiagnosed]:
+        """Yield the diagnosis of each downtime, if the diagnosis is new or has changed.
+
+        A downtime that ends at 20 s is first diagnosed at 22 s or later, when the metrics that cover it have probably
+        arrived. A downtime that still lasts is not diagnosed. With ``is_concluding``, a run's result is being built and
+        can't wait, so both are diagnosed from the evidence so far.
+        """
         reported = self._of_downtimes
         self._of_downtimes = {}
         for window in windows:
@@ -159,7 +175,8 @@ def _with_record_of(known: Election, election: Election) -> Election:
 
 
 def _refreshed_until(election: Election) -> float:
-    """Return the deadline for late evidence. A fault of ours needs none, only the election's events."""
+    """Return the deadline for late evidence. An election that an injected fault has caused needs no evidence, so it
+    only waits for its events."""
     return election.origin + last_step_s(election) + (EVIDENCE_DEADLINE_S if election.fault is None else FINAL_AFTER_S)
 
 

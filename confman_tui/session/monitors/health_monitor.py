@@ -26,7 +26,7 @@ INCONCLUSIVE_HEALTH_EMIT_INTERVAL_S = 0.25
 UNDER_LOAD_EMIT_INTERVAL_S = 5.0
 """The interval during an undisturbed run: longer, because any work on this thread delays the load's requests."""
 COUNTERS_INTERVAL_S = 1.0
-"""The interval of scrapes while something seems to stand still."""
+"""The interval of metrics scrapes while the Raft log, or a member's progress in it, seems to stand still."""
 _HIDDEN_BY_ELECTIONS = (Problem.MEMBER_STALLED, Problem.LINK_DOWN)
 """The problems that are only assessed while there is a leader."""
 
@@ -35,7 +35,7 @@ class HealthMonitor:
     """Assesses the cluster's health from polls and emits `HealthChanged`. Used on the session's loop."""
 
     def __init__(self, tracker: HealthTracker, emit: Sink, read_counters: Callable[[], None] = lambda: None) -> None:
-        """``read_counters`` has all nodes scraped soon."""
+        """``read_counters`` requests an early scrape of all nodes' metrics."""
         self.tracker = tracker
         self._first_poll_at = inf
         self._is_outdated = False
@@ -60,7 +60,16 @@ class HealthMonitor:
             self.refresh(view)
 
     def on_poll(self, poll: Poll, view: ClusterView, *, view_changed: bool, under_load: bool, in_doubt: bool) -> None:
-        """``in_doubt``: whether it is too early to blame a node for its failed poll, so that the health has to wait."""
+        """Record a poll, and emit the health if that is due.
+
+        ``in_doubt`` means that it is too early to blame a node for its failed poll. Nothing is emitted then. Otherwise:
+
+        - The first health waits until every endpoint was polled, and then until it is *settled* (longer observation
+          would not change it) or 1 s has passed since the first poll. So a cluster does not look unhealthy just because
+          it is new to us.
+        - A later health is emitted at once after a change. Without a change, it is repeated every 0.25 s while it is
+          not settled, and otherwise every second, or every 5 s ``under_load``.
+        """
         self._is_outdated |= self.tracker.record_poll(poll) or view_changed
         if view_changed:
             self._differing_data.forget_rebuilt(view)
@@ -81,7 +90,15 @@ class HealthMonitor:
             self._read_counters()
 
     def refresh(self, view: ClusterView) -> ClusterHealth:
-        """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health."""
+        """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health.
+
+        The event also says how the findings differ from the previous health's:
+
+        - *Raised*: the finding is new, or its severity has changed. It is also *recurring* if it was raised earlier in
+          the session.
+        - *Cleared*: the problem is over. A change of severity clears nothing, and neither does a problem that is only
+          hidden (`_clear`).
+        """
         before = self.current
         faults = self.faults_in_effect()
         health = self._differing_data.applied_to(with_injected_causes(self.tracker.assess(view), faults))
@@ -104,8 +121,12 @@ class HealthMonitor:
         return health
 
     def _clear(self, vanished: Sequence[HealthFinding], health: ClusterHealth) -> tuple[HealthFinding, ...]:
-        """Return the findings that are over now. One that has only dropped out of sight is kept until its end is
-        seen, or until it is found again."""
+        """Return the findings that are over now, of the ``vanished`` ones and those that vanished earlier.
+
+        A stalled member or a cut link is only assessed while there is a leader. If n3 applies no entries and then the
+        leader is killed, n3's finding vanishes although n3 is still stuck. Such a finding waits in ``_out_of_sight``
+        until the health shows its end, or until it is found again.
+        """
         present = {(finding.kind, finding.about) for finding in health.findings}
         absent = [
             finding for finding in (*self._out_of_sight, *vanished) if (finding.kind, finding.about) not in present

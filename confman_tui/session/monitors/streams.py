@@ -57,7 +57,14 @@ _LEASE_REMOVAL_TIMEOUT_S = 2.0
 
 
 def planned_watchers_and_leases(plan: RunPlan) -> tuple[int, int, int]:
-    """Return (watchers, leases, TTL in seconds). Raises UsageError if the system can't support them."""
+    """Return (watchers, leases, TTL in seconds). Raises UsageError if the system can't support them.
+
+    The numbers normally come from the workload. Without ``--rate``, watch-10u and lease-10u have one watcher or lease
+    per user instead: lease-10u with 30 users has 30 leases.
+
+    One process renews all leases, each 3 times per TTL, at up to 300 renewals per second. So 10,000 leases need a TTL
+    of at least 100 s. With a shorter TTL, a lease could expire because of this program, not because of the cluster.
+    """
     workload = plan.workload
     name = plan.scenario
     watchers = workload.watchers

@@ -54,7 +54,7 @@ class _RequestedScenarios:
 
     names: tuple[str, ...] = ()
     suite: tuple[str, ...] = ()
-    """Those that were requested together. They follow one another, in their own order."""
+    """The scenarios among ``names`` that were requested together. They run one after another, in this order."""
 
     def plus(self, names: tuple[str, ...]) -> _RequestedScenarios:
         """Add a request. A single scenario that is already waiting keeps its place. Several at once are a suite, which
@@ -142,7 +142,15 @@ class ActivityRunner:
         self._session.stop()
 
     def _on_activity_done(self, task: asyncio.Task[object]) -> None:
-        """Begin the replacement, if there is one. Otherwise report the activity's error, and run or drop the queue."""
+        """Begin the replacement, if there is one. Otherwise report the activity's error, and run or drop the queue.
+
+        The *replacement* is the start of a local cluster, for which the search for a cluster was stopped. The error of
+        that search is expected, and is not reported. If the search has connected after all, or the program is ending,
+        the replacement is dropped.
+
+        Queued scenarios run only after an activity that succeeded. If the user requests write-10u while the data is
+        being seeded, and the seeding fails, write-10u is dropped with the reason "the data is not seeded".
+        """
         error = None if task.cancelled() else task.exception()
         replacement = self._replacement
         self._replacement = None

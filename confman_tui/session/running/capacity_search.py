@@ -134,7 +134,14 @@ class _CapacitySearch:
         return found.confirmed and found.max_allowed_rate == inf
 
     async def _run_trials(self, saver: SeriesSaver) -> str:
-        """Run trials until the search ends. Returns why it ended early, or "". Raises StoppedError."""
+        """Run trials until the search ends. Returns why it ended early, or "". Raises StoppedError.
+
+        Each trial is classified from its result, and from two facts that the result lacks:
+
+        - The latency without queueing, to which the trial's latency is compared. This is the lowest median so far, of
+          the idle cluster or of any trial.
+        - Whether the term rose during the trial. That counts as an election, even if none has been measured yet.
+        """
         session = self._session
         while True:
             series, found = saver.series, saver.series.capacity
@@ -166,7 +173,8 @@ class _CapacitySearch:
     async def _next_rate(self, capacity: Capacity) -> tuple[int | None, str]:
         """Return (next rate in requests/s, ""), or (None, why the search ends early; "" if it is complete)."""
         affordable = await self._max_rate_within_quota()
-        # a new rate needs room for its confirmation, and must be worth the space
+        # A new rate may take two trials, so it gets half of the room. If that allows no rate clearly above the best
+        # rate so far, the ceiling is 0, and the room is left for confirming the best rate.
         ceiling = affordable / 2 if affordable / 2 > (capacity.rps or 0) * RESOLUTION else 0
         wanted = next_rate(capacity, self._start_rate, self._max_rate)
         rate = next_rate(capacity, self._start_rate, int(min(self._max_rate, ceiling)))
@@ -181,6 +189,8 @@ class _CapacitySearch:
         return rate, ""
 
     async def _max_rate_within_quota(self) -> float:
+        """Return the highest rate at which one more trial fits into the search's share of the storage quota. It is
+        infinite if the scenario does not write or the free space is unknown."""
         dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._trial_step(1))
         left = (await dataset.quota.fetch()).free_bytes if plan.write_share else None
         if left is None:
@@ -248,8 +258,17 @@ class _CapacitySearch:
 def next_rate(results_so_far: Capacity, start_rate: int, max_new_rate: int) -> int | None:
     """Return the next rate to try in requests/s, or None when the search is complete. The rate is doubled, up to
     ``max_new_rate``, until a trial fails, then bisected; then the highest passing and the lowest failing rate are
-    repeated to confirm them. If two trials at one rate disagree, a third decides, so that one outlier has no effect."""
+    repeated to confirm them. If two trials at one rate disagree, a third decides, so that one outlier has no effect.
+
+    Example: a cluster sustains 500 requests/s. 100, 200 and 400 pass, and 800 fails. Bisecting by the geometric mean,
+    566 fails, 476 passes, 519 fails and 497 passes. 497 and 519 are less than 5 % apart, so each is tried once more,
+    and the search is complete.
+
+    If no rate has passed yet, the lowest failing rate is divided by 4. After an election, no rate above
+    `Capacity.max_allowed_rate` is tried, not even to confirm a result.
+    """
     low, failing = results_so_far.rps, results_so_far.lowest_failed_trial
+    # The last rate is undecided if it has passed as often as it has failed, or if its only trial was void.
     if (
         results_so_far.trials
         and results_so_far.pass_margin(last := results_so_far.trials[-1].rate) == 0
@@ -284,6 +303,19 @@ def _round_to_3_digits(rate: float) -> int:
 
 
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
+    """Return why no trial should follow the one with this ``result``, or "" to go on.
+
+    A failed threshold is how the search finds the limit, so it ends nothing, even if it has aborted the trial. The
+    search ends in these cases:
+
+    - Data was lost, a worker failed, or something other than a threshold cut the trial short.
+    - `MAX_TRIALS_WITH_ELECTION` trials have had an election.
+    - A threshold is inconclusive or has no data, so that the trial can't be checked against it.
+
+    The last case has two exceptions. A *standstill* (a process of the load did not run for a second or more) spoils
+    only this trial. And failed requests explain missing data: if all writes time out at 800 per second, there is no
+    p99, but that rate has simply failed.
+    """
     for reason in verdict_of(result).reasons:
         is_undecided = reason.code and reason.word == Reason.THRESHOLD_INCONCLUSIVE and not result.load_standstills
         if is_undecided or reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):

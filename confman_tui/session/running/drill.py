@@ -67,6 +67,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0, permit: DrillPermit
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
     rate = session.settings.rate or load.rate
+    # With too few writes, the first round would wait 45 s for a steady state that can't come.
     if load.workload.name and rate and 0 < rate * load.write_share < MIN_WRITES_PER_S:
         sent = f"{load.name} sends {rate * load.write_share:.2g}"
         raise UsageError(f"a drill needs at least {MIN_WRITES_PER_S:g} writes per second, but {sent}; raise --rate")

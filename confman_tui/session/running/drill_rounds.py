@@ -55,7 +55,7 @@ _LONGER_WAIT_TEXT = " (--wait extends this limit)"
 _CHECK_EVERY_S = 0.05
 _REPORT_WAIT_EVERY_S = 1.0
 _HANGING_WRITES_WAIT_S = 10.0
-"""How long a round waits for the writes that hang in its downtime: they decide how long it was."""
+"""How long a round waits for writes that still hang. Their outcomes decide how long the write downtime was."""
 IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
 """After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
 RECOVERY_IMPACT_WAIT_S = 10.0
@@ -96,7 +96,7 @@ class DrillHost(Protocol):
         no later round counts the same stall."""
 
     def round_waits(self, why: str) -> None:
-        """Tell the user what keeps the next round from beginning; empty when nothing does any more."""
+        """Tell the user ``why`` the next round can't begin yet. An empty ``why`` means that the wait is over."""
 
     def round_ended(self, round_: DrillRound) -> None: ...
 
@@ -176,8 +176,17 @@ class _RoundRunner:
         )
 
     async def _inject_when_steady(self) -> list[FaultCycle]:
-        """Request the round's faults as soon as the cluster is steady; the leader's is first. Raises
-        FaultRefusedError."""
+        """Request the round's faults as soon as the cluster is steady (`why_not_steady`). Return a `FaultCycle` for
+        each node that is hit, the leader's first.
+
+        Readiness is checked both before and after the fault is prepared. Preparing takes time, in which the leader may
+        change or the user may stop the drill.
+
+        Raises FaultRefusedError if the drill is stopped, the fault is refused, or waiting does not help. If n3 has
+        crashed by itself, the round gives up once it has waited `DrillPlan.down_limit_s` (10 s) for n3, and sets
+        ``lost_node``. For any other obstacle, such as an uneven rate of writes, it waits `DrillPlan.steady_limit_s` (45
+        s by default).
+        """
         host = self._host
         plan = self._plan
         began = host.now()
@@ -208,7 +217,8 @@ class _RoundRunner:
             self._host.round_waits(why)
 
     def _members_that_do_not_work(self) -> str:
-        """Name the voters for whose sake a fault is unsafe in a cluster that is otherwise steady; empty if none is."""
+        """Name the voters whose problems make a fault unsafe although the cluster is steady; "" if it is not steady, or
+        if no voter has a problem."""
         if why_not_steady(self._log, self._writes, self._plan, self._host.now()):
             return ""
         members = self._log.health.assess(self._log.view).members
@@ -416,6 +426,14 @@ class _RoundRunner:
         return downtime_s, sum((window.uncertainty_s for window in windows), 0.0)
 
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
+        """Return why the round's write downtime can't be checked, or "" if it can.
+
+        A round is checked only if writes resumed and this program saw when. If the leader is killed and this program
+        then stalls until after the election, writes have resumed, but nobody knows how long they were down.
+
+        If writes did not resume, the remaining cases only choose the reason. The specific causes come first, so that a
+        round which the user has stopped, for example, is not described as a cluster that elected no leader.
+        """
         plan = self._plan
         if self._have_writes_resumed_unobserved(cycle):
             return "its write downtime was not observed"

@@ -1,4 +1,8 @@
-"""The rules of the election drill: when the cluster is steady, which rounds count, and its findings. No I/O."""
+"""The rules of the election drill: when the cluster is steady, which rounds count, and its findings. No I/O.
+
+A drill injects one fault per *round* under load, and measures the write downtime that follows. A round is *checked*
+(``judged``) if that downtime was measured, and inconclusive otherwise. `drill_rounds.py` runs the rounds.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +40,8 @@ MIN_WRITES_PER_S = 5.0
 MAX_STEADY_RATE_DEVIATION = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
 _CUT_SHORT_WITHIN_S = 5.0
-"""A round waits this much longer for writes than the fault may leave the cluster without a leader."""
+"""With ``--wait``, a round waits at least this much longer than that for writes, so that a fault which leaves the
+cluster without a leader is cut short before the round gives up."""
 WRITES_LAG_S = 0.3
 """Writes acknowledged less than this long ago may not have been counted yet."""
 
@@ -112,7 +117,15 @@ def drill_findings(
     drill: DrillResult, plan: DrillPlan, lost_node: Statement | None = None, unrecovered_rounds: int = 0
 ) -> tuple[Finding, ...]:
     """Return the drill's own findings. ``lost_node`` is about a node that failed without an injected fault and stayed
-    down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
+    down; ``unrecovered_rounds`` counts the rounds in which writes did not resume.
+
+    A drill must not pass plainly on rounds that it did not measure. With 5 planned rounds:
+
+    - No round is checked: the drill fails, or is inconclusive if the user has stopped it.
+    - All 5 rounds ran, and 1 is inconclusive: that is a warning, although ``--max-unavailable`` fails on it.
+    - The drill halted by itself after 2 rounds: it is inconclusive, unless another finding gives it an exit code
+      already.
+    """
     rounds = drill.rounds
     findings = []
     if lost_node is not None:
@@ -149,8 +162,16 @@ def downtime_limit_finding(
     unrecovered_rounds: int,
     between_rounds: Sequence[MeasuredDowntime] = (),
 ) -> Finding | None:
-    """Check that writes resumed within ``--max-unavailable``; None if nothing to report. The limit is not shown to hold
-    if a round is inconclusive, or if it lies inside a downtime's interval."""
+    """Check that writes resumed within ``--max-unavailable``; None if nothing to report.
+
+    Without a limit, only a round in which writes never resumed fails the check. With a limit, the check passes only if
+    the limit is shown to hold. Each downtime is known only as an interval. With a limit of 2 s, all of these fail:
+
+    - A round's downtime is certainly longer than 2 s, or writes never resumed.
+    - Each round has 1 s of downtime, but writes stop for 4 s between two rounds.
+    - A round is inconclusive, so its downtime is unknown.
+    - A downtime lies between 1.9 and 2.1 s, so it may be over the limit.
+    """
     limit_s = plan.max_unavailable_s
     gaps = measured_downtimes(rounds)
 

@@ -86,7 +86,15 @@ class FaultScheduler:
 
     async def run_schedule(self, get_load_start: Callable[[], float | None]) -> None:
         """Carry out each step when it is due, and return after the last undo or at ``end``. ``get_load_start`` returns
-        when the first users started, or None until then."""
+        when the first users started, or None until then.
+
+        A step is due at its offset from that start, or once the events of its ``after`` have happened. A fault is
+        prepared `FAST_POLLING_LEAD_S` ahead, so a first step at 0.5 s is prepared before the load has started.
+
+        The schedule returns early at ``end``, and when the progress check has found a violation. `finish` then undoes
+        the faults that are still in effect. It also undoes the faults that have no planned end, for which this method
+        does not wait.
+        """
         if self._steps and not self._steps[0].after and self._steps[0].at_s < FAST_POLLING_LEAD_S:
             await self._prepare_fault_ahead_of_step(self._steps[0])
         while (origin := get_load_start()) is None:

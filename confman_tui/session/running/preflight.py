@@ -37,7 +37,7 @@ from confman_tui.workloads.streams.calls import stream_connections
 _FAULTS_THAT_HANG_REQUESTS = frozenset(kind for kind in ALL_FAULTS if not kind.ends_process)
 
 _OPEN_ENDED_RUN_MINUTES = 5
-"""How long a run without a duration is assumed to last, for the disk space that it takes for good."""
+"""How long a run without a duration is assumed to last, to estimate the disk space that no cleanup frees."""
 
 
 async def preflight(
@@ -51,7 +51,12 @@ async def preflight(
 ) -> None:
     """Check the planned runs (one plan per repeat) and raise the open-file limit. Raises UsageError for an unsafe or
     impossible run. ``fault`` is a drill's kind of fault; ``scheduled`` is whether ``--faults`` applies. A sweep seeds
-    ``extra_keys`` besides the tier's, and a search may go on to any number of runs up to the ``heaviest``."""
+    ``extra_keys`` besides the tier's, and a search may go on to any number of runs up to the ``heaviest``.
+
+    All plans are checked before the first one runs, so that a series does not fail halfway. Some limits apply to each
+    run alone, such as open files and connections. Disk space is added up over all runs, because deleting keys frees
+    none. Warnings are shown only once every check has passed, and a warning that five repeats share is shown once.
+    """
     settings = session.settings
     cluster = session.cluster
     await session.check_after_restart()
@@ -204,7 +209,13 @@ def _permanent_bytes_of_writes(session: Session, plan: RunPlan) -> int:
 
 
 def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
-    """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if it is too much."""
+    """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if it is too much.
+
+    Confman keeps values of 64 KiB and more as blobs, which stay on its disks after their keys are deleted. Both the
+    seeded values and the runs' writes count. With several payload sizes, a scenario that reads has the whole tier
+    seeded again for each size. A run without a duration or a count has no known total, so it is estimated for
+    `_OPEN_ENDED_RUN_MINUTES`.
+    """
     dataset = session.cluster.dataset
     space = dataset.permanent_space
     tier_keys = dataset.tier.key_count

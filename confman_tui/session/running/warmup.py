@@ -31,8 +31,14 @@ async def with_warmup_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
 
 async def after_separate_warmup(session: Session, plan: RunPlan) -> RunPlan:
     """Run a locustfile unmeasured, as often as fits into the plan's warm-up, and remove what it wrote to the tier.
-    Return the plan without a warm-up, so that a file with a load shape or an end of its own is measured from its
-    start. Raises UsageError or ClusterError."""
+    Return the plan without a warm-up, so that a file with a load shape or an end of its own is measured from its start.
+    Raises UsageError or ClusterError.
+
+    This is for runs on a fresh cluster, such as the samples of ``confman-tui ab``. A file may end before the warm-up
+    does, so it runs in *laps*: in a warm-up of 10 s, a file that ends after 4 s is started again for the remaining 6 s.
+    A lap without any request ends the warm-up. If any lap has sent a write, even one that failed, the *tier* (the
+    seeded data set) is removed and seeded again.
+    """
     ends, has_written, dataset = session.clock() + plan.warmup_s, False, session.cluster.dataset
     if plan.warmup_s:
         session.saver.add_run_fields(warmup_s=plan.warmup_s)

@@ -29,14 +29,21 @@ async def verify_run(
     session: Session, run: ScenarioRun, history: RunHistory, read_back: RunReadBack, claim: ClaimCheck
 ) -> Verification:
     """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up. The result
-    names nodes that are down or cut off. Writes that the cluster rejected are remembered, to check later
-    that none was applied."""
+    names nodes that are down or cut off. Writes that the cluster rejected are remembered, to check later that none was
+    applied.
+
+    A missing key is not always the cluster's fault. The session marks its keys with a *claim*, a key of its own on the
+    cluster. If the claim shows that somebody else has removed the keys, or that they have expired, the missing writes
+    count as not read back instead of lost. A *phantom*, a rejected write that was applied, still fails the run, because
+    no removal explains it.
+    """
     settings = session.settings
     log = history.log
     phantoms: set[str] = set()
     violations = Violations()
     seeds = log.seeds()
     write_count = log.read_back_write_count() + sum(map(len, seeds.values()))
+    # The seeded keys are read back too, and their values may be larger than the run's own.
     tier_value_bytes = run.plan.seeded_bytes if seeds.keys() & run.plan.namespaces else 0
     if settings.verify.mode != "off" and write_count:
         await read_back.begin(f"{write_count:,} writes, failed ones too")

@@ -174,6 +174,7 @@ class RunSaver:
         name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
         more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
         folder = self._new_folder(kind, name, settings, {**more, **(fields or {})}, self._report_error)
+        # With --repeat, each repeat of a series has its own folder. The first repeat's ID is the ``group`` of them all.
         if folder is not None and folder.manifest.repeats > 1:
             self._first_repeat_series_id = folder.id if folder.manifest.repeat == 1 else self._first_repeat_series_id
             self._update_manifest(folder, group=self._first_repeat_series_id)
@@ -212,8 +213,8 @@ class RunSaver:
     # -- a watch
 
     def begin_watch(self, settings: Settings) -> None:
-        """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events. A watch
-        that has one already only gets its present cluster."""
+        """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events. If the
+        watch has a folder already, only update the cluster in its manifest."""
         at = self._session.clock()
         if self._watch_folder is not None:
             present = manifest_for(RunKind.WATCH, WATCH, at, settings, self._session.cluster, collect_environment())

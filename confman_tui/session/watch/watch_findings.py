@@ -1,4 +1,10 @@
-"""The warnings and failures of a watch, as a function of what it recorded. It warns of all that a run would."""
+"""The warnings and failures of a *watch* (``confman-tui watch``, read-only monitoring), computed from what it recorded.
+
+A watch warns of everything that a run would warn of. There are two sources: the *health findings*, the problems that
+the health checks saw at some moment, and the timeline of the nodes' roles. Both may show the same incident, which
+should be reported once. An ordinary election or restart also causes problems for a while, which are not reported
+separately. A finding with `EXIT_OK` is a warning.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +33,7 @@ from confman_tui.results.timeline.watch_summary import WatchSummary
 LONGEST_ELECTION_S = 30.0
 """An upper bound for one election on any system: Consul takes over 20 s with its default settings."""
 _PROBLEMS_OF_AN_ELECTION = (Problem.NO_LEADER, Problem.MEMBER_NOT_READY, Problem.LEADER_NOT_LISTED)
-"""What any cluster may show during an election. Once they have ended, their time decides whether they count."""
+"""What any cluster may show during an election. Once such a problem has ended, its duration decides if it counts."""
 
 
 def watch_findings(timeline: RunTimeline, now: float, usual_election_s: float) -> list[Finding]:
@@ -52,6 +58,7 @@ def health_findings(
     problems, time without a leader that no ordinary election explains, and time that was not observed."""
     if (restarts := restarts_finding(watched.restarts)) is not None:
         yield replace(restarts, check="")
+    # While the whole cluster restarts, no node is reachable. The restart's own warning covers that gap.
     unexplained = [
         gap
         for gap in watched.unobserved.of_cluster(end=now)
@@ -68,6 +75,15 @@ def health_findings(
 
 
 def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Iterator[Finding]:
+    """Yield a failure or a warning for each problem that the health checks saw, even if the problem is over.
+
+    A critical alarm, such as etcd's NOSPACE, or a contradiction, such as a split brain, fails the watch. Other serious
+    problems are warnings, even a lost quorum. Two kinds are left out here:
+
+    - A problem that any election causes, such as "no leader", once it has ended. Its duration decides whether it is
+      reported (`time_without_leader`, `_absences`, `_outlasts_elections`).
+    - An unreachable cluster, if the watch ``has_gaps``: it warns of the time that was not observed already.
+    """
     for seen in problems:
         finding = seen.finding
         is_checked_by_time = not seen.active and finding.kind in _PROBLEMS_OF_AN_ELECTION
@@ -93,7 +109,12 @@ def _quote(seen: SeenFinding) -> Quote:
 
 
 def _absences(timeline: RunTimeline) -> Iterator[NodeOutOfService]:
-    """Yield the nodes that were out of service outside elections and restarts, unless a health finding says as much."""
+    """Yield the nodes that were out of service outside elections and restarts, unless a health finding says as much.
+
+    If n3 is cut off and not ready for 12 s, and then recovers, `_problem_findings` leaves that problem out, because an
+    election causes it too. So the absence is reported here. It is not reported again if a warning about n3 is still
+    active, or if n3 was simply down (not ready or behind for less than 2 s) and has a warning for being down.
+    """
     watched = timeline.watched
     health = watched.health.latest
     if watched.started_at is None or timeline.roles.known_until is None or health is None:

@@ -43,6 +43,7 @@ async def read_counters(reader: NodeReader, log: OperationLog, namespace: str, n
 
     def log_result(kind: Kind, key: str, value: int, revision: int = 0) -> None:
         outcome = WriteOutcome.ACKNOWLEDGED
+        # ``value`` is a count, not a payload's digest, and ``revision`` is a number of nodes, not the store's revision.
         log.extend([Operation(kind, namespace, key, value, start, end, reader.nodes[0], outcome, revision=revision)])
 
     decided_counters = 0

@@ -1,4 +1,9 @@
-"""Finds the nodes that the target of a schedule's step means at the moment."""
+"""Finds the nodes that the target of a schedule's step means at the moment.
+
+A step of ``--faults`` names its target by number, by an earlier step, or by role, as in ``kill leader``. Roles change
+during a run, so the scheduler resolves the target when the step is due. A partition has a second target, its *peer*:
+the other end of the link that is cut.
+"""
 
 from __future__ import annotations
 
@@ -53,7 +58,14 @@ def _candidate_nodes_of_step(log: FaultLog, step: FaultStep, earlier: NodeByStep
 
 
 def _nodes_in_role(log: FaultLog, step: FaultStep) -> list[str]:
-    """Return the leader, the followers or a majority, without the nodes that a fault has already removed."""
+    """Return the leader, the followers or a majority, without the nodes that a fault has already removed.
+
+    The polls lag behind the faults. Just after the leader n1 is killed, the view may still name n1 as the leader, so a
+    second ``kill leader`` must find no node until another node leads.
+
+    If the nodes name a leader that matches no known member, any endpoint may be that leader, so no node counts as a
+    follower. A majority begins with the leader, unless the leader has no endpoint and so can't be hit.
+    """
     view = log.view
     away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind.removes_node}
     leader = [view.leader] if view.leader is not None and view.leader not in away else []
@@ -67,7 +79,8 @@ def _nodes_in_role(log: FaultLog, step: FaultStep) -> list[str]:
 
 
 def _majority_of(voters: list[str], step: FaultStep, view: ClusterView) -> list[str]:
-    # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
+    # A fault that removes nodes spares the last voter, because the quorum is lost even so: of two voters, only the
+    # first is hit. No voter is spared if some members have no endpoint, because it could form a quorum with them.
     if step.removes_node and not view.membership.unlisted:
         voters = voters[:-1]
     return voters[: view.membership.quorum]
