@@ -163,7 +163,7 @@ class EventLog:
     def _without_election_steps(self) -> list[LogLine]:
         """Return the lines, oldest first, without those that an election's own line sums up.
 
-        The user kills the leader n1, and n2 is elected. The election's line stands for the kill, for "n1 is down", for
+        The user kills the leader n1, and n2 is elected. The election's line stands for the kill, for n1 going down, for
         the new term and for the write downtime. If n3 goes down meanwhile, that line stays: n3 is neither the lost
         leader nor the fault's target, so the election's line would not tell of it.
         """

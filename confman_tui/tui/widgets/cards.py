@@ -182,8 +182,8 @@ class NodeCard(Lines):
         """Return the status, and below it what there is room for. A fault matters most, then an error.
 
         A card of two lines has room for one detail: the fault, else the error, else the ping. A higher card with an
-        error has no metrics, and with a fault too it has no ping. So a killed node shows why its polls fail, and who
-        killed it. Without an error, the metrics are left out only if a fault needs their line.
+        error has no metrics, and with a fault too it has no ping. So a killed node shows why its polls fail, and the
+        kill itself. Without an error, the metrics are left out only if a fault needs their line.
         """
         status = fit_line(width, status_parts(frame, view, theme), gap=" · ")
         ping = cpu_and_ping_line(frame, view, width, theme)
