@@ -10,8 +10,11 @@ from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary
 from confman_tui.elections.events import ElectionEventKind as Kind
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
+# Matches: 2026-12-31 07:28:12,930 INFO confman_tui.demo.raft.election_log: node-3 timeout: term=1
 _LINE = re.compile(r"[\d-]{10} [\d:,]{12} INFO confman_tui\.demo\.[\w.]+: (.*)")
 _NAME = r"node-\d+"
+# Matches: node-1 vote: term=2 peer=node-3
+# Matches: node-2 step_down: term=1 reason=no_quorum
 _ELECTION_EVENT = re.compile(
     rf"(?P<own_name>{_NAME}) (?P<kind>timeout|pre_vote|campaign|vote|rejection|win|step_down):"
     rf"(?: term=(?P<term>{NUMBER}))?(?: peer=(?P<peer>{_NAME}))?(?: reason=(?P<reason>[a-z_]{{1,20}}))?"
@@ -19,6 +22,8 @@ _ELECTION_EVENT = re.compile(
 )
 _STARTED = re.compile(rf"({_NAME}) serves \S+")
 _SNAPSHOT_WRITTEN = re.compile(rf"snapshot written(?:: ({NUMBER}) bytes)?")
+# Matches: term 2: node-3 is the leader
+# Matches: term 1: no leader is known
 _LEADER_CHANGED = re.compile(rf"term ({NUMBER}): (?:({_NAME}) is the leader|no leader is known)")
 
 
@@ -56,7 +61,7 @@ class DemoParser(LogParser):
         elif found := _LEADER_CHANGED.fullmatch(message):
             if found[2]:
                 yield ParsedEvent(Kind.FOLLOW, int(found[1]), found[2])
-            elif self._leader not in self.own_names:
+            elif self._leader not in self.own_names:  # a leader that gives up has logged a step_down instead
                 yield ParsedEvent(Kind.LEADER_LOST, int(found[1]), self._leader)
             self._leader = found[2] or ""
         elif message == "snapshot begun":

@@ -12,15 +12,19 @@ from confman_tui.elections.events import DISK_FULL, ElectionEventKind
 from confman_tui.elections.raft_logs.parser import LogParser, ParsedEvent
 
 _QUOTE = r"""(?:\\{0,7}["'])?"""
-"""Each error that quotes another one escapes its quotes again."""
+"""An optional quotation mark. Each error that quotes another error escapes the quotation marks once more."""
+# Matches: [ERROR] raft: failed to commit logs: error="write /d/raft.db: no space left on device"
+# Matches: OSError: [Errno 30] Read-only file system: 'log'
 _SYSTEM_ERROR = re.compile(
     rf"(?i)(?:: |err(?:or)?{_QUOTE}[:=]| \(|\d\] |Error\(\d+, ){_QUOTE}"
     r"(?:(?P<full>no space left on device|dis[ck] quota exceeded)"
     r"|input/output error|read-only file system|file too large)"
 )
-"""The words must stand where an error's cause does, since servers also quote keys."""
+"""The system's words count only in the place of an error's cause, such as after ``error=`` or a colon. Servers also
+quote their users' keys, and ``denied: key="no space left on device"`` is no disk error."""
 _NO_OWN_WRITE = re.compile(r"rpc error|\bread /")
-"""A follower repeats the error that the leader returned to it."""
+"""Marks an error that is not a failed write of this node: a follower repeats the leader's error (``rpc error``), or a
+read has failed (``read /d/snap: input/output error``)."""
 
 
 class DiskErrorParser(LogParser):

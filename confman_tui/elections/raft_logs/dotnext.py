@@ -1,4 +1,9 @@
-"""Parses the lines of DotNext 5 and 6, and those in which Confman reports what DotNext tells it."""
+"""Parses the lines of DotNext 5 and 6, and those in which Confman reports what DotNext tells it.
+
+DotNext is the .NET Raft library that Confman is built on. It logs "Transition to Candidate state has started" when a
+pre-vote has passed, and "... has completed" when the campaign has begun. It logs votes only at debug level, and only on
+the candidate.
+"""
 
 from __future__ import annotations
 
@@ -10,13 +15,19 @@ from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary
 from confman_tui.elections.events import ElectionEventKind as Kind
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
+# Matches: [2026-12-31T03:57:37.893Z WRN] Confman.Api.Cluster.ClusterLifetime: No leader in cluster
 _SERILOG_LINE = re.compile(r"\[[^\]]{1,40} [A-Z]{3}\] (?:(?P<logger>[\w.]+): )?(?P<message>.*)")
+# Matches: info: DotNext.Net.Cluster.RaftCluster[74005]
 _CONSOLE_HEADER = re.compile(r"(?:[\d:.TZ +-]{1,40})?[a-z]{4}: DotNext\.[\w.]+\[\d+\] ?(?P<message>.*)")
 """Microsoft's console logger puts the message on the next line, unless it is set to single lines."""
+# Matches: Transition to Candidate state has started with term 1, number of cluster nodes 3
 _TRANSITION = re.compile(rf"Transition to (Candidate|Leader) state has (started|completed) with term ({NUMBER})")
+# Matches: Voting is started with timeout 00:00:01.2500000 and term 2
 _VOTING = re.compile(rf"Voting is (started with timeout \S+ and|completed with) term ({NUMBER})")
+# Matches: Vote is granted by member http://127.0.0.1:30214/
 _VOTE = re.compile(r"Vote is (granted|rejected) by member (\S+)$")
 _UNAVAILABLE = re.compile(r"Cluster member (\S+) is unavailable$")
+# Matches: System.Threading.Tasks.TaskCanceledException: The operation was canceled.
 _TIMED_OUT = re.compile(r"\s*System\.(Threading\.Tasks\.TaskCanceled|OperationCanceled|Timeout)Exception\b")
 _LEADER_CHANGED = re.compile(r"Leader changed to: (\S+)$")
 _SNAPSHOT_SIZE = re.compile(rf", ({NUMBER}) bytes$")
@@ -53,6 +64,13 @@ class DotNextParser(LogParser):
         self._leader = leader
 
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
+        """Yield the events of the node's next line. In two cases, its meaning depends on the line before:
+
+        - "Cluster member ... is unavailable" is followed by the exception. Only a timeout is a `NO_REPLY`, and a
+          refused connection is no event. So the failed request waits in ``_failed_request`` for one line.
+        - Microsoft's console logger writes a header with the logger's name, and the message on the next line. A bare
+          message counts only directly after a header of DotNext.
+        """
         if self._failed_request is not None and _TIMED_OUT.match(line.text):
             yield self._failed_request
         self._failed_request = None
@@ -93,7 +111,11 @@ class DotNextParser(LogParser):
             self._failed_request = ParsedEvent(Kind.NO_REPLY, peer=found[1], line=line)
 
     def _campaign_term(self, logged_term: int, at: float) -> int | None:
-        """DotNext 5 logs the campaign's term, and 6 the one before it. Only the pre-vote's line tells which it is."""
+        """Return the term of a campaign, or None if no recent pre-vote shows it.
+
+        For a campaign in term 2, DotNext 5 logs "completed with term 2", and DotNext 6 "completed with term 1". Both
+        log "started with term 1" just before, so the term is taken from that line.
+        """
         if self._pre_vote is None:
             return None
         ended_at, term = self._pre_vote

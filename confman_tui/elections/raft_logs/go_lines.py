@@ -12,10 +12,15 @@ _TIME = r"(?:raft)?[0-9]{1,4}[:/-][0-9:/.,TZ+-]{2,40}(?:[AP]M)?"
 _LEVEL = r"(?i:trace|debug?|dbg|info?|warn(?:ing)?|wrn|err(?:or?)?)(?:\[[0-9:.TZ+-]{1,40}\])?|[DINWE] \|"
 _CALLER = r"[\w./@-]{1,100}\.go:[0-9]+"
 _GLOG_PREFIX = rf"[IWE][0-9]{{4}} [0-9:.]+ +[0-9]+ {_CALLER}"
+# Matches: raft2026/12/31 07:22:45 INFO: bca98a42d68bca8f became leader at term 3
+# Matches: 2026-12-31T07:22:57.357Z [INFO]  storage.raft: election won: term=4 tally=2
+# Matches: I1231 07:22:47.672871      17 log.go:34] 1234 became leader at term 7
 _TEXT_LINE = re.compile(
     rf" {{0,8}}(?:\[?(?:{_GLOG_PREFIX}|{_TIME}|{_LEVEL}|{_CALLER}|raft)\]?:?\s+){{1,6}}"
     r"(?:(?!raft\.node:)(?P<logger>[\w.-]{1,60}): )?(?P<message>.*)"
 )
+"""Up to six prefixes in any order (such as time, level and source file), the logger's name if any, and the message."""
+# Matches: time="2026-12-31T07:22:47Z" level=info msg="1234 became leader at term 7" module=raft
 _LOGFMT_LINE = re.compile(r'(?:time|ts)=\S+ level=\w+ msg="(?P<message>[^"]*)"(?P<fields>(?: [\w.-]+=.*)?)')
 _LOGFMT_LOGGER = re.compile(r" (?:module|component|logger)=(\S+)")
 _JSON_ENVELOPE = frozenset({"level", "ts", "time", "timestamp", "caller", "logger", "module", "msg", "message"})
@@ -26,7 +31,7 @@ class GoLine(NamedTuple):
     """Empty if the line names none."""
     message: str
     fields: str = ""
-    """Those that the format keeps apart from the message, each after a space: `` term="4" tally="2"``."""
+    """The fields that the format keeps apart from the message, each after a space: `` term="4" tally="2"``."""
 
     @property
     def may_be_from_raft(self) -> bool:
@@ -39,7 +44,7 @@ class GoLine(NamedTuple):
 
 
 def split_go_line(text: str) -> GoLine | None:
-    """Return None if the format is unknown."""
+    """Split a line in JSON, plain text or logfmt. Return None if the format is unknown."""
     text = without_collector_prefix(text)
     if text.startswith("{"):
         return _split_json(text)

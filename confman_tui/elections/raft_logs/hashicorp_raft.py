@@ -21,11 +21,16 @@ from confman_tui.elections.events import ElectionEventKind as Kind
 from confman_tui.elections.raft_logs.go_lines import split_go_line
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
+# Matches: entering candidate state: node="Node at 127.0.0.1:29082 [Candidate]" term=3
 _FIELD = re.compile(r' ([\w-]{1,40})=(?:"([^"]*)"|(\S*))')
+# Matches: Node at 127.0.0.1:29082 [Candidate]
 _OWN_ADDRESS = re.compile(r"Node at (\S+) \[\w+\]")
+# Matches: {Voter node-1 127.0.0.1:12989}
+# Matches: {Suffrage:Voter ID:node-1 Address:127.0.0.1:12989}
 _SERVER = re.compile(r"\{(?:Suffrage:)?(?:Voter|Nonvoter) (?:ID:)?(\S{1,100}) (?:Address:)?([^\s}]{1,300})\}")
 _MAX_KNOWN_SERVERS = 200
 _STATE = re.compile(r"entering (follower|candidate|leader) state")
+# Matches: rejecting pre-vote request since we have a leader
 _REJECTION = re.compile(r"rejecting (pre-)?vote request since (.*)")
 _REJECTION_REASONS = {
     "we have a leader": RejectionReason.HAS_LEADER,
@@ -60,10 +65,14 @@ _OLD_WORDINGS = {
     r"peer (\{.*\}) has newer term, stopping replication$": r'peer has newer term, stopping replication: peer="\1"',
     r"Initial configuration \(index=\d+\): ": "initial configuration: servers=",
 }
-"""The messages from before the library logged fields, and how it words them now."""
+"""Translates the messages of library versions that log no fields into the wording of versions that do. For example,
+``Node at h:1 [Candidate] entering Candidate state in term 3`` becomes
+``entering candidate state: node="Node at h:1 [Candidate]" term=3``."""
 
 
 class _ClusterTraits(msgspec.Struct):
+    """Facts about the whole cluster, which any node's log can reveal. The parsers of all nodes share them."""
+
     has_pre_votes: bool | None = None
     address_by_id: dict[str, str] = msgspec.field(default_factory=dict)
 
@@ -100,7 +109,7 @@ class HashiCorpParser(LogParser):
         self._asked_to_step_down_at = -inf
         self._held_candidacy: ParsedEvent | None = None
         self._held_rejection: ParsedEvent | None = None
-        """A second request in a term is rejected, unless the next line says that its candidate has the vote."""
+        """The rejection of a second vote request in one term, which is held back for one line. See `parse`."""
 
     def for_another_node(self) -> LogParser:
         return HashiCorpParser(self._cluster)
@@ -109,10 +118,19 @@ class HashiCorpParser(LogParser):
         self._leads = is_self if leader else None
 
     def other_name_of(self, name: str) -> str:
-        """A vote names its voter by the server's ID."""
+        """Return the Raft address for a server ID, by which a logged vote names its voter."""
         return self._cluster.address_by_id.get(name, name)
 
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
+        """Yield the events of the node's next line, which comes from Consul or Vault itself, or from the Raft library.
+
+        Vault's own lines complete the library's. Its winner serves only after "post-unseal setup complete". And only
+        Vault's line shows that a step-down was asked for, which makes it a transfer.
+
+        "duplicate requestVote for same term" is usually a rejection: the node has already voted. But if "duplicate
+        requestVote from" follows, the candidate that has the vote only asked again. So the rejection is held back for
+        one line.
+        """
         split = split_go_line(line.text) if self.has_keyword(line) else None
         if split is None:
             return
@@ -162,6 +180,16 @@ class HashiCorpParser(LogParser):
         self._logger = logger
 
     def _enter_state(self, state: str, fields: dict[str, str], line: NodeLogLine) -> Iterator[ParsedEvent]:
+        """Yield the events of an "entering ... state" line. A new candidate is in one of four situations:
+
+        - It was a follower, and logged no timeout. It is the target of a transfer, and campaigns at once.
+        - The cluster is known to have no pre-votes, as on Consul 1.7. The line is a campaign.
+        - The cluster is known to have pre-votes, as on Vault 2.0, and the node has timed out. The line is a pre-vote.
+        - Otherwise the line is held back until `_parse_candidacy` can tell. It gives no event if the node changes its
+          state again before that.
+
+        A new follower has stepped down only if it is known to have led: a node that starts logs the same line.
+        """
         self._held_candidacy = None
         if state == "candidate" and "node" in fields:
             self._candidate_term = _number(fields, "term")
@@ -237,7 +265,7 @@ class HashiCorpParser(LogParser):
 
 
 def _message_and_fields(text: str) -> tuple[str, dict[str, str]]:
-    """Return the message in lower case, since versions differ in that."""
+    """Split the text into its message and its fields. The message is in lower case, since versions differ in case."""
     for pattern, template in _OLD_WORDINGS.items():
         if found := re.match(pattern, text):
             text = found.expand(template)
