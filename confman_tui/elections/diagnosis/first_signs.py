@@ -2,7 +2,7 @@
 
 What came first decides which causes are possible at all, since everything later may be an effect:
 
-    our fault, or a restart of all nodes      that
+    our fault, or a restart of all nodes      that fault or restart
     a write to disk failed                    see `from_logs.py`
     too many voters went away                 no quorum
     the leader refused connections            it ended or left, unless it was seen to run on
@@ -32,7 +32,8 @@ from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
 
 _MAY_HAVE_HANDED_OVER_WITHIN_S = 0.55
-"""Of a refused poll. After a kill, the followers need an election timeout, less a heartbeat and a poll interval."""
+"""A successor that leads this soon after the old leader's first refused poll may have been handed the leadership. After
+a kill, the followers need longer: an election timeout, less a heartbeat and a poll interval."""
 _MAX_FAILURE_TIMEOUTS = 3
 """Followers replace a leader that has failed within this many election timeouts."""
 
@@ -50,6 +51,17 @@ def diagnose(evidence: RecordedEvidence) -> ElectionDiagnosis:
 
 
 def _by_what_came_first(course: Course) -> ElectionDiagnosis:
+    """Return the diagnosis for the first sign that applies, in the order of the module's table.
+
+    The order keeps an effect from being named as the cause. With a as the leader:
+
+    - b and c go down at -1 s, and a steps down at 0.1 s. The cause is the missing quorum, and not anything about a.
+      That does not hold if a went down together with them.
+    - a logs its shutdown at 0.05 s, and refuses connections from 0.1 s. It has left, and not crashed. The log shows
+      that even if the polls missed the moment.
+    - a refuses connections from 0.1 s, but this program did not poll from -4 s until then. The cause is unknown, since
+      something else may have come first.
+    """
     loss = course.loss
     if loss.fault_node is not None:
         return of_fault(loss.fault_node)
@@ -99,7 +111,8 @@ def _all_down_at(course: Course) -> float:
 
 
 def _were_all_restarted(course: Course) -> bool:
-    """Return whether all were down at once, and a quorum came back without a leader, which no tunnel would cause."""
+    """Return whether all voters were down at once, and a quorum came back without a leader. A closed tunnel makes all
+    nodes refuse connections too, but they still have their leader afterwards."""
     down_s = _all_down_at(course)
     if down_s > course.lost_s + course.evidence.longest_timeout_s or down_s == inf:
         return False
@@ -125,6 +138,7 @@ def _of_missing_quorum(course: Course, away: tuple[Symptom, ...]) -> ElectionDia
 
 
 def _did_leader_end_with_them(course: Course) -> bool:
+    """Return whether the leader went down at about the same time as the missing voters, or before them."""
     down = course.first_while_leading(Standing.DOWN)
     return down is not None and not missing_quorum(course, down.start_s - 3 * SAME_MOMENT_S)
 

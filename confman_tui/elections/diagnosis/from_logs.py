@@ -19,8 +19,15 @@ _NOT_FROM_A_DISK = (Cause.FAULT, Cause.RESTART, Cause.TRANSFER, Cause.RETURNING_
 
 
 def with_failed_writes(course: Course, diagnosis: ElectionDiagnosis) -> ElectionDiagnosis:
-    """Name a write to disk that failed just before the loss, on the leader or on so many followers that the rest are no
-    quorum. A node that had worked in spite of such failures may have had another trouble now."""
+    """Return the diagnosis with a disk error as its cause, if a write to disk failed just before the loss.
+
+    The write must have failed on the leader, or on so many followers that the rest are no quorum. One follower of three
+    nodes explains nothing. A proven cause that no disk brings about, such as our own fault, stays.
+
+    - The leader logs its first disk error at 0.05 s, and is down at 0.1 s. The disk error is the only cause.
+    - It had also logged a disk error at -20 s, and led on in spite of it. Something else may have happened this time,
+      so the disk error only heads the usual causes, from which those of the network are removed.
+    """
     failures = {
         node: failure for node in (course.leader, *course.followers) if (failure := _failed_write(course, node))
     }

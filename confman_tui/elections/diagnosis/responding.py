@@ -31,9 +31,10 @@ from confman_tui.elections.events import StepDownReason
 from confman_tui.elections.evidence.recorded import Standing
 
 _HANDOVER_S = 0.7
-"""A handover takes no longer. Neither does an election with a short timeout, or whose beginning the polls missed."""
+"""The longest time that a handover takes. It proves none: an election can be as quick, if its timeout is short or the
+polls missed its beginning."""
 _UNAWARE_S = 1.0
-"""A connected node hears of a new leader much sooner."""
+"""An old leader that does not know its successor for this long is "unaware". A connected node hears much sooner."""
 _STOPPED_WITHIN_S = 2.0
 _DRAINED_WITHIN_S = 15.0
 """A Consul server that leaves goes on serving its clients for about 9 s."""
@@ -79,6 +80,19 @@ def _removed_s(course: Course) -> float:
 
 
 def _of_leaving(course: Course) -> ElectionDiagnosis | None:
+    """Diagnose a leader that stepped down and then went away; return None for any other leader.
+
+    A leader that leaves on purpose steps down first, but so does a leader that is cut off. What follows tells them
+    apart. Suppose that a steps down at 0.1 s:
+
+    - It reports that it is sealed (Vault): it has left.
+    - It is down within `_STOPPED_WITHIN_S`: it may have left.
+    - It is removed, or is down only at 9 s, as a Consul server is after draining its clients. It may have left only if
+      it did nothing meanwhile (`_has_withdrawn`). If it campaigned at 2 s, it was not leaving.
+
+    "May have left" is a list of usual causes, unless `sign_of_leaving` proves it. A leader that has logged the loss of
+    its quorum did not step down in order to leave.
+    """
     leader = course.leader
     if course.polled_step_down is None or _logged_reason(course) == StepDownReason.NO_QUORUM:
         return None
@@ -99,7 +113,7 @@ def _of_leaving(course: Course) -> ElectionDiagnosis | None:
 
 
 def _has_withdrawn(course: Course, until_s: float) -> bool:
-    """Return whether the old leader gave up before its followers did, and then did nothing. One that is cut off steps
+    """Return whether the old leader gave up before its followers did, and then did nothing. A cut-off leader steps
     down too, but then campaigns, or follows once it is connected again."""
     stretches = course.stretches(course.leader, course.step_down_s, until_s)
     has_campaigned = any(stretch.term not in (None, course.loss.term) for stretch in stretches)

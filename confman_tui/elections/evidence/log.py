@@ -1,4 +1,9 @@
-"""Collects polls, readings and faults, in bounded memory, and cuts the evidence for one loss from them."""
+"""Collects polls, readings and faults, in bounded memory, and cuts the evidence for one loss from them.
+
+A "loss" (`Loss`) is what gets a diagnosis: the loss of a leader, or write downtime under a leader that stayed. Its
+cause lies before anybody knows of it, so the evidence is collected all the time. Of the polls, only the changes in a
+node's `Standing` are stored.
+"""
 
 from __future__ import annotations
 
@@ -176,7 +181,12 @@ class EvidenceLog:
 
 
 def _change_of(view: NodeView, now: float) -> PolledChange:
-    """Date a response by its arrival, and a failure by its first poll."""
+    """Reduce a node's view to its `Standing`. A response is dated by its arrival, and a failure by its first poll.
+
+    Two standings show only in the view's detail. A node whose host is unreachable ("no route to host") counts as
+    silent, like a node whose polls time out. And a Vault server that is not ready because it is sealed has not merely
+    lost its leader.
+    """
     standing = _STANDINGS.get(view.state, Standing.SILENT if view.detail in _HOST_GONE else Standing.UNKNOWN)
     if standing in (Standing.DOWN, Standing.SILENT, Standing.UNKNOWN) or view.last_answer is None:
         return PolledChange(view.since or now, view.node, standing)

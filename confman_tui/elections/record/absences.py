@@ -1,7 +1,10 @@
-"""Dates a node's absences so that it does nothing in them.
+"""Corrects the times at which a node went away and came back, so that it is never shown to act while it is away.
 
-A node that is stopped closes its port first, and may then still hand over, vote or even campaign. One that starts can
-log a step before it responds to a poll. So a step within an absence proves that the absence began later, or ended
+An "absence" lasts from a kill, a pause or a refused poll to the node's return. A "step" is anything that the node
+itself was seen to do, such as a vote.
+
+A node that is stopped closes its port first, and may then still hand over, vote or even campaign. A node that starts
+can log a step before it responds to a poll. So a step within an absence proves that the absence began later, or ended
 sooner, whichever end is nearer.
 
 Example: n1 refuses a poll at 0.05 s, and logs its vote at 0.08 s. It is then down from 0.08 s, after the vote.
@@ -21,7 +24,7 @@ _NO_STEPS = frozenset({ElectionEventKind.FAULT, ElectionEventKind.DOWN, Election
 
 
 def without_steps_in_absences(events: Sequence[ElectionEvent]) -> tuple[ElectionEvent, ...]:
-    """``events`` and the result are in order."""
+    """Return the events with each absence shortened until it has no step. ``events`` and the result are in order."""
     ordered = list(events)
     position = 0
     while position < len(ordered):
@@ -43,7 +46,14 @@ def _ends_absence(event: ElectionEvent) -> bool:
 
 
 def _shorten_absence(events: list[ElectionEvent], start: int) -> bool:
-    """Move the absence's steps out of it. Return whether the event at ``start`` has moved."""
+    """Shorten, in place, the absence that begins at index ``start``. Return whether the event at ``start`` has moved.
+
+    - A step that is nearer to the end moves the return. n1 logs its step-down at 1.14 s, and its resume is recorded at
+      1.15 s: it is shown as resumed at 1.14 s, before the step-down.
+    - Any other step moves the beginning to just after the last such step.
+    - If a node refused polls for `_NOTABLE_S` or more before that step, both moments are kept. n1 refuses a poll at
+      0.05 s, and steps down at 0.9 s: it "refuses clients, but still runs" from 0.05 s, and is down from 0.9 s.
+    """
     gone = events[start]
     own = [position for position in range(start + 1, len(events)) if events[position].node == gone.node]
     end = next((position for position in own if _ends_absence(events[position])), None)
@@ -70,5 +80,5 @@ def _is_step(event: ElectionEvent) -> bool:
 
 def _is_after_return(step: ElectionEvent, gone: ElectionEvent, back: ElectionEvent) -> bool:
     if step.source is back.source is EventSource.LOG:
-        return False  # the new process begins with that line
+        return False  # the logged start is the new process's first line, so the step is the old process's
     return back.at_s - step.at_s < step.at_s - gone.at_s

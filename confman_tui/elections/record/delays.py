@@ -82,7 +82,7 @@ def delays_of(election: Election) -> list[ElectionDelay]:
     win = final_win(election)
     if win is None or election.stalled:
         return []
-    if election.new_leader is not None and election.serving_s is None:  # its time was not observed
+    if election.new_leader is not None and election.serving_s is None:  # the winner's start was not observed
         return []
     return [delay for delay in _DelayFinder(election, win).delays() if delay.seconds >= MIN_DELAY_S]
 
@@ -197,6 +197,17 @@ class _DelayFinder:
         return list(by_reason.values())
 
     def _why_lost(self, term: int) -> tuple[DelayKind, str | None]:
+        """Return why a term before the winner's gave no lasting leader, and the node that this reason is about.
+
+        A reason is named only if events prove it. Suppose that b wins term 4, and term 3 was lost:
+
+        - c won term 3: the winner fell.
+        - No campaign for term 3 is known, as without logs: no winner was *seen*, but polls can miss a brief leader.
+        - b and c both campaigned, and rejected each other at once: a split vote.
+        - c campaigned first, and its older log cost it the quorum.
+        - Otherwise the term just had no winner. That includes a campaign that began while too few voters were there,
+          since it could not have won anyway.
+        """
         if wins := [event for event in self._of_kind(ElectionEventKind.WIN) if event.term == term]:
             return DelayKind.WINNER_FELL, wins[0].node
         campaigns = [event for event in self._campaigns if event.term == term]
@@ -223,7 +234,7 @@ class _DelayFinder:
             return _SilentWaits()
         waits = _SilentWaits(in_vote.peer, vote_s=in_vote.at_s - campaign.at_s)
         if self._timeout_that_released(campaign.at_s, self._since_s + waits.vote_s - _RELEASED_WITHIN_S):
-            waits = replace(waits, pre_vote_s=waits.vote_s)  # its start is not logged, but its timeout is the same
+            waits = replace(waits, pre_vote_s=waits.vote_s)  # a pre-vote logs no start, but has the same timeout
         in_replication = self._timeout_that_released(self._served_s(), win.at_s)
         if in_replication is not None and in_replication.at_s - win.at_s < waits.vote_s + _RELEASED_WITHIN_S:
             waits = replace(waits, replication_s=in_replication.at_s - win.at_s)

@@ -57,7 +57,7 @@ class LostVotes:
     # -- split votes
 
     def is_split(self, campaigns: Sequence[ElectionEvent]) -> bool:
-        """Return whether two of a term's candidates reached each other, and lost only because both stood."""
+        """Return whether two of a term's candidates reached each other, and lost only because both campaigned."""
         rivals = [
             campaign
             for campaign in campaigns
@@ -74,8 +74,17 @@ class LostVotes:
         return any(rejection.node == voter for rejection in self._rejections_of(campaign))
 
     def _crossed_on_dotnext(self, first: ElectionEvent, second: ElectionEvent) -> bool:
-        """Without its debug lines, DotNext logs no rejection. But it campaigns only after a pre-vote that has passed,
-        and logs each request that times out."""
+        """Return whether two campaigns for one term split the vote on DotNext, which logs rejections only at debug
+        level.
+
+        Two other things show that the candidates reached each other. DotNext campaigns only after a pre-vote that has
+        passed, and it logs each request that times out. So both must have passed a pre-vote for this term and
+        campaigned at about the same time, and no request between them may have timed out until the next term's
+        campaign.
+
+        Example: a is killed, and c and b campaign for term 3 at 1.10 s and 1.12 s. If b's request to a times out, the
+        vote was still split. If its request to c does, the link may be the reason instead.
+        """
         if self._election.context.library is not RaftLibrary.DOTNEXT or second.at_s - first.at_s > _TOGETHER_WITHIN_S:
             return False
         pair = {first.node, second.node}
@@ -108,7 +117,13 @@ class LostVotes:
         return self._would_have_won(campaign.node, own, granted)
 
     def failed_pre_vote_for_older_log(self, rejection: ElectionEvent) -> bool:
-        """Return the same for the pre-vote that this event rejects, if it does. Granted pre-votes are not events."""
+        """Return whether the event rejects a pre-vote that would have passed but for the candidate's older log.
+
+        Granted pre-votes are not events, so the candidate and the voters that rejected it for its log must be a quorum
+        by themselves. Of five voters, two such rejections are enough, and one is not. The rejections count together if
+        they come within `_TOGETHER_WITHIN_S` of this one. If the candidate has logged pre-votes, this rejection must be
+        a timely response to one of them.
+        """
         if not rejection.in_pre_vote or rejection.reason != RejectionReason.OLDER_LOG:
             return False
         asked = [event for event in self._by_kind[ElectionEventKind.PRE_VOTE] if event.node == rejection.peer]

@@ -26,7 +26,17 @@ _IN_ITS_TERM = frozenset(
 
 
 def without_duplicates(events: Sequence[ElectionEvent], without_log: Collection[str] = ()) -> list[ElectionEvent]:
-    """``events`` and the result are in order of time. ``without_log`` are the nodes whose logs were not read."""
+    """Return the events with each occurrence once, from its most exact source.
+
+    ``events`` and the result are in order of time. ``without_log`` are the nodes whose logs were not read.
+
+    - A polled event is dropped if its node's log shows the same. b's logged campaign for term 3 replaces the polls'
+      `LEADER_LOST` and `NEW_TERM`. If c logs only its vote, its polled `FOLLOW` stays.
+    - The metrics only count pre-votes and campaigns, so their events can't be matched with lines. Once any log has a
+      candidacy, they are dropped for all nodes whose logs were read.
+    - An event that is only a part of another is dropped: giving up the leader at a timeout or a vote, and a polled
+      `SERVING` right at the win.
+    """
     logged = _logged_once(_logged_with_complete_rejections(events))
     has_logged_candidates = any(event.kind in _CANDIDACY for event in logged)
     logged_by_node: defaultdict[str | None, list[ElectionEvent]] = defaultdict(list)
@@ -57,7 +67,12 @@ def _logged_with_complete_rejections(events: Sequence[ElectionEvent]) -> list[El
 
 
 def _with_its_candidacy(event: ElectionEvent, candidacies: Sequence[ElectionEvent]) -> ElectionEvent:
-    """Complete a rejection whose line has only the candidate or only the term, if just one candidacy fits it."""
+    """Complete a rejection whose line has only the candidate or only the term, if just one candidacy fits it.
+
+    HashiCorp's raft logs "rejecting vote request since we have a leader" without a term, and "duplicate requestVote for
+    same term" without a candidate. If b campaigns for term 3 at 1.0 s and c rejects b at 1.01 s, the rejection gets
+    term 3. A rejection at 1.9 s stays as it is, since it is too late to be matched with that campaign.
+    """
     if event.kind is not ElectionEventKind.REJECTION or (event.term is None) == (event.peer is None):
         return event
     kind = ElectionEventKind.PRE_VOTE if event.in_pre_vote else ElectionEventKind.CAMPAIGN

@@ -1,7 +1,8 @@
 """Decides which of the events around an election belong to it.
 
 An election has the events from its origin to its last step, in the terms after the old leader's, up to the winner's.
-One that no fault caused also has what may have led to it: nodes that came back, timeouts, campaigns and snapshots.
+If no fault caused it, it also has what may have led to it: nodes that came back, timeouts, campaigns and snapshots.
+Times are seconds since the origin (`Election.origin`), so these earlier events have negative times.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ def is_return(event: ElectionEvent) -> bool:
 
 
 def halts_node(event: ElectionEvent) -> bool:
-    """Return whether the event's node may have stopped running with it."""
+    """Return whether the event may mean that its node has stopped running."""
     if event.kind is ElectionEventKind.FAULT:
         return event.reason in (FaultKind.KILL, FaultKind.STOP, FaultKind.PAUSE)
     return event.kind in _FAILURES
@@ -63,7 +64,15 @@ def is_of_earlier_term(election: Election, event: ElectionEvent) -> bool:
 
 
 def events_of(election: Election, nearby: Sequence[ElectionEvent], end_s: float) -> list[ElectionEvent]:
-    """Return the election's events in order of time, from those ``nearby`` and from its own measured steps."""
+    """Return the election's events in order of time, from those ``nearby`` and from its own measured steps.
+
+    ``end_s`` is the election's last step, or the present if it is in progress. ``nearby`` reaches further both ways,
+    and so may hold other elections. If a wins term 2 at -1.0 s, b wins term 3 at 1.0 s and c wins term 4 at 1.31 s,
+    then b's election gets neither a's nor c's events.
+
+    An event from the metrics is dated by its scrape, and happened at some time since the scrape before. It belongs if
+    that period overlaps the election, and began after the old leader's win.
+    """
     previous_win_s = _previous_win_s(election, nearby)
     challengers = {event.node for event in nearby if _raises_term(election, event) and event.at_s <= end_s}
     events = []
@@ -103,7 +112,16 @@ def _fits(election: Election, event: ElectionEvent) -> bool:
 
 
 def _may_have_led_to(election: Election, event: ElectionEvent, challengers: set[str | None]) -> bool:
-    """Return whether an event from before the election's origin belongs to it."""
+    """Return whether an event from before the election's origin belongs to it.
+
+    - The old leader's failure belongs if it is only just earlier: a poll that was sent before a fault can be the first
+      to fail. So does a fault at the same moment, as when all nodes are killed together.
+    - If a fault explains the election, no other cause is looked for. Only the winner's recent steps in a new term
+      belong.
+    - Otherwise the last `LOOK_BACK_S` belong, except for routine events. The ``challengers``, which are the nodes that
+      were seen to enter a new term, also keep their earlier returns and campaigns: a Consul server that comes back may
+      take 10 s to time out and depose the leader.
+    """
     if event.kind in _FAILURES:
         return event.at_s > -_POLL_DELAY_S and event.node == election.old_leader
     if event.kind is ElectionEventKind.FAULT and event.at_s > -_SAME_MOMENT_S:

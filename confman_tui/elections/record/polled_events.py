@@ -25,6 +25,14 @@ class PolledNode:
         self._won_term: int | None = None
 
     def events_in(self, view: NodeView) -> list[ElectionEvent]:
+        """Return the events that the node's latest view shows. The same view may be passed again.
+
+        - The node is down or silent. That is one event, however many polls fail, and another if the kind of failure
+          changes.
+        - The view has no new report of the node, as when its polls are throttled. There is no event.
+        - The node has responded. It is back if it had failed, and its report is compared with its last report, which
+          may be from before the failure. The very first report has nothing to be compared with.
+        """
         if view.state in _FAILURE_KINDS:
             return self._failure_events(view)
         if view is self._last_report or not view.is_evidence or view.last_answer is None:
@@ -53,7 +61,15 @@ class PolledNode:
         return [self._failure]
 
     def _changes(self, before: NodeView, after: NodeView) -> Iterator[tuple[ElectionEventKind, str | None]]:
-        """Yield the kind and the peer of each event between two reports."""
+        """Yield the kind and the peer of each event between two reports.
+
+        One report can show several steps, or skip some. After a's term 2, b reports no leader in term 3: that is
+        `LEADER_LOST` and `NEW_TERM`. c goes straight to following b in term 3: that is `NEW_TERM` and `FOLLOW`, and no
+        `LEADER_LOST`.
+
+        A node that was down between the reports counts as restarted. A new process has no leader and no role to give
+        up, so it gets neither `LEADER_LOST` nor `STEP_DOWN`.
+        """
         has_restarted = self._failure is not None and self._failure.kind is ElectionEventKind.DOWN
         has_new_term = before.term is not None and after.term is not None and after.term > before.term
         followed = _followed_leader(before)

@@ -1,4 +1,8 @@
-"""Finds what many elections have in common."""
+"""Finds what many elections have in common, to point at the reason why a cluster keeps electing.
+
+A "trait" is one fact about an election, such as its cause, its old leader, or the follower that gave up first. Only
+elections that nobody asked for count (`unplanned`).
+"""
 
 from __future__ import annotations
 
@@ -44,6 +48,12 @@ def unplanned(elections: Iterable[Election]) -> list[Election]:
 
 
 def _may_be_planned(election: Election) -> bool:
+    """Return whether this program or an operator may have brought the election about.
+
+    An election has two accounts of its cause: `Election.cause`, mainly from the timing of the polls, and the diagnosis,
+    which also uses the logs. A transfer in either counts. But by timing alone, a quick election looks like a transfer
+    too, so the diagnosis overrules that if it has evidence against a transfer, such as a follower's logged timeout.
+    """
     diagnosis = election.diagnosis
     if election.fault is not None or election.is_restart or (diagnosis and DiagnosedCause.FAULT in diagnosis.causes):
         return True

@@ -1,4 +1,8 @@
-"""Gives the events that people are shown the same times as the election's other text."""
+"""Gives the events that people are shown the same times as the election's other text.
+
+An event has the time at which a log or a poll showed it. Headings and tables use `ElectionTimes`, which are rounded and
+put in Raft's order. Without this module, the picture of an election could show two times for one win.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +14,14 @@ from confman_tui.elections.record.times import final_win, times_of
 
 
 def with_shown_events(election: Election) -> Election:
-    """Return the election with its win, its start of serving and its first write at their `ElectionTimes`."""
+    """Return the election with its win, its start of serving and its first write at their `ElectionTimes`.
+
+    - Events next to the win move with it where necessary, so that their order stays.
+    - A `SERVING` event is added if the winner served later than it won, and has no such event. If b wins at 1.10 s and
+      serves at 1.50 s, both are shown.
+    - An event for which `ElectionTimes` has no time is left out. In a handover without downtime, a "first write" at
+      0.01 s before a win at 1.10 s was the old leader's write.
+    """
     times = times_of(election)
     win = final_win(election)
     servings = (event for event in reversed(election.events) if event.kind is ElectionEventKind.SERVING)

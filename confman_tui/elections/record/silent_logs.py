@@ -1,4 +1,8 @@
-"""Finds the log commands that ran through an election and gave nothing of it. A quiet log looks the same until then."""
+"""Finds the log commands (``--log-cmd``) that ran through an election, but printed nothing about it.
+
+A command that follows the wrong file looks like the log of a quiet node, until an election makes the node log
+something. The election then lists that log as unread, so that nothing is concluded from its missing lines.
+"""
 
 from __future__ import annotations
 
@@ -30,15 +34,24 @@ class SilentLogs:
         self._last_event_at[event.node] = max(event.at, self._overdue_before)
 
     def note_time(self, now: float, *, is_concluding: bool = False) -> None:
-        """``is_concluding``: a result is drawn now, which can't wait for unusually late lines."""
+        """Record the present, which decides whose lines are overdue. With ``is_concluding``, a result is being drawn
+        up, which can't wait for unusually late lines."""
         wait_s = _USUALLY_ARRIVE_WITHIN_S if is_concluding else LINES_ARRIVE_WITHIN_S
         self._overdue_before = max(self._overdue_before, now - wait_s)
 
     def during(
         self, election: Election, events: Sequence[ElectionEvent], library: RaftLibrary | None
     ) -> tuple[LogSource, ...]:
-        """Return the silent logs of a finished election, once their lines are overdue. Every winner logs its win. Only
-        with etcd's library does every follower log its new leader, so elsewhere they count only if all are silent."""
+        """Return the silent logs of a finished election, or none while their lines may still arrive.
+
+        A log is silent only if its node must have logged something, and its command was running before the election:
+
+        - Every winner logs its win.
+        - With etcd's library, every follower logs its new leader. With other libraries it may log nothing.
+        - If ``library`` is None, no node has logged any Raft event. Then the followers' logs count as silent too.
+
+        Example: b wins and logs that, and c follows b but logs nothing. c's log is silent on etcd, but not on Consul.
+        """
         if election.new_leader is None or election.stalled or election.is_restart:
             return ()
         end_s = last_step_s(election)

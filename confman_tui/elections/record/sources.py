@@ -92,7 +92,7 @@ class ElectionSources:
         self._library: RaftLibrary | None = None
         self.silent_logs = SilentLogs()
         self.revision = 0
-        """Rises whenever something is added that may change an election's record."""
+        """A count of changes, not a store's revision. It rises with anything that may change an election's record."""
 
     def add_view(self, view: ClusterView) -> None:
         self._evidence.add_view(view)

@@ -1,6 +1,9 @@
 """Words what an election's view and the reports add to its explanation: the circumstances, and what to try.
 
 Each sentence needs events that show it, and is left out if there is nothing to tell.
+
+Example: "b won: it timed out first, and c voted for it. a went on leading until 3.00 s, 1.90 s after its successor had
+won." Here a is the old leader, which was isolated.
 """
 
 from __future__ import annotations
@@ -81,7 +84,12 @@ def _winner_text(election: Election, name_of: NodeNames) -> str:
 def _candidacy_text(
     election: Election, win: ElectionEvent, events: tuple[ElectionEvent, ...], name_of: NodeNames
 ) -> str:
-    """Say what set the winner apart. That it was the first or the only one needs all events of all nodes."""
+    """Say what set the winner apart from the other nodes; empty if the events can't tell.
+
+    That it was the first or the only candidate rests on what the others did *not* do. So nothing is said if a node's
+    log was not read, or events were left out. "It timed out first" also needs an election of one term: after a lost
+    term, the first timeout did not decide.
+    """
     campaigns = [event for event in events if event.kind is ElectionEventKind.CAMPAIGN and event.term == win.term]
     candidates = list(dict.fromkeys(campaign.node for campaign in campaigns))
     is_complete = not (election.context.has_only_some_logs or election.context.events_left_out)
@@ -106,7 +114,13 @@ def _first_to_time_out(election: Election) -> str | None:
 
 
 def _old_leader_text(election: Election, name_of: NodeNames, with_times: bool) -> str:
-    """Say for how long a leader that kept running took itself for the leader, unless it gave up at once."""
+    """Say for how long a leader that kept running took itself for the leader, unless it gave up at once.
+
+    Example: a is isolated, b wins at 1.10 s, and a steps down at 3.00 s. Then a "went on leading" for 1.90 s beside b.
+    Nothing is said if a was paused instead: it logs the same late step-down, but did not run meanwhile.
+
+    That a leader "was not seen to step down" is said only after a fault on the links, and if no events were left out.
+    """
     own = [event for event in election.events if event.node == election.old_leader]
     elected_s = times_of(election).elected_s
     if elected_s is None or election.new_leader is None or election.may_be_transfer or any(map(halts_node, own)):

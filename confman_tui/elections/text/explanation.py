@@ -104,7 +104,12 @@ def shared_explanations(elections: Mapping[int, Election], name_of: NodeNames) -
 
 
 def _shareable_clauses(election: Election, name_of: NodeNames) -> Iterator[tuple[_Clause, float | None]]:
-    """Yield the sentences of `explanation_text` with their durations, and with the leaders' roles for their names."""
+    """Yield the sentences of `explanation_text` in a form that is equal for similar elections, each with its duration.
+
+    A drill that kills the leader in each round hits different nodes, and measures different times. So a sentence says
+    "The leader" and "the winner" in place of their names, and its duration is kept apart, to be shown as a range. An
+    election without an injected fault yields its whole explanation as one clause.
+    """
     if election.fault is None or election.is_restart or not election.events:
         if text := explanation_text(election, name_of):
             yield _Clause(text.removesuffix(".")), None
@@ -134,8 +139,8 @@ def downtime_start_text(election: Election) -> str:
 
 
 def is_only_stall(election: Election) -> bool:
-    """Return whether there was no election, or is none so far. Without terms, a leader that stepped down has won one,
-    although the runs of earlier versions call that a stall."""
+    """Return whether there was no election, or is none so far. On a system without terms, a leader that stepped
+    down and leads again has won an election, although runs that earlier versions saved call that a stall."""
     if election.is_loss_presumed:
         return True
     return election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election))
@@ -167,6 +172,7 @@ def _fault_text(election: Election, fault: Fault, name_of: NodeNames) -> str:
     done = fault.kind.traits.past_tense
     faults = (event for event in election.events if event.kind is ElectionEventKind.FAULT)
     hit = {event.node for event in faults if event.reason == fault.kind and abs(event.at_s) <= _SAME_MOMENT_S}
+    # An election has only one fault, so the events must show whether all voters got the same fault at once.
     if fault.power_cut or len(hit) >= election.context.voters > 1:
         return f"All nodes were {done}"
     text = f"{name_of(fault.node)} was {done}"
@@ -190,7 +196,17 @@ def _main_delays(delays: Sequence[ElectionDelay]) -> list[ElectionDelay]:
 def _delay_clauses(
     election: Election, name_of: NodeNames, *, names_winner: bool = True
 ) -> Iterator[tuple[_Clause, float]]:
-    """Yield the main delays with their seconds. One that is a phase of the election has that phase's length."""
+    """Yield the clause and the seconds of each main delay.
+
+    A delay is measured between events, but the phases that are shown beside it come from the rounded `ElectionTimes`.
+    One period must not appear with two lengths, so a delay that is a phase gets that phase's length:
+
+    - Waiting for a timeout ends at the win at the latest.
+    - Campaigns that took as long as the voting phase, within `MIN_DELAY_S`, are called "voting".
+    - A winner that was slow until the first write "was slow to take writes": a win at 1.0 s and a first write at 3.0 s
+      cost 2.00 s. Otherwise the delay ends when the winner serves, and is left out if that time or the win's is not
+      known.
+    """
     times = times_of(election)
     for delay in _main_delays(delays_of(election)):
         node = "a member" if delay.node is None else name_of(delay.node)

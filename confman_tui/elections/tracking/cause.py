@@ -138,6 +138,18 @@ class Silence(msgspec.Struct, frozen=True):
 
 
 def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
+    """Return why the old leader was replaced, from each node's worst silence before the campaign.
+
+    An election is spurious only if nothing failed, so the failures and the gaps in the polls are tried first. Suppose
+    that A leads, and C is elected at 5 s:
+
+    - A refused connections, or it alone was silent from 2.5 s to 4.5 s. It was gone, even if it is back by the
+      election.
+    - All nodes were silent from 2.6 s to 4.6 s. The cause is unknown, since our own polls may have been held up.
+    - A responded, but B and C were both down before. It lost its quorum, unless it acknowledged a write meanwhile.
+    - A was not polled for 2 s, or only through a load balancer. The cause is unknown, since A may have hung unseen.
+    - A responded throughout. `_cause_of_live_leader` tells a partition from a spurious election.
+    """
     silences = {node: _worst_silence(evidence, node) for node in {poll.node for poll in evidence.responses.polls}}
     own = silences.get(evidence.old_leader)
     if own is None:

@@ -6,7 +6,7 @@ An election in time that was not observed has no known cause, with two exception
   after their active server froze, because they wait for it.
 - So many voters had ended that the leader, whose process ran on, was seen to have stepped down.
 
-Paths from here that fail together show neither of these.
+A failure of this program's own network shows neither of these, since the polls of all nodes then fail together.
 """
 
 from __future__ import annotations
@@ -44,7 +44,16 @@ class FirstFailure:
         self._stepped_down_at = inf
 
     def record_poll(self, poll: Poll, log: ResponseLog, membership: Membership) -> None:
-        """``log`` includes the poll. ``membership`` is that from before the election."""
+        """Decide the module's two exceptions, each at the old leader's first poll that is late enough for it.
+
+        - Whether the leader alone fell silent is decided `LONG_SILENCE_S` after the loss. A shorter silence explains
+          nothing.
+        - Whether it lost its quorum is decided if it still knows no leader in its old term, twice `ALONE_FOR_S` after
+          it first said so. By then, the polls show which voters went on refusing connections while the leader
+          responded.
+
+        ``log`` includes the poll. ``membership`` is that from before the election.
+        """
         if self.found is not None or poll.node != self._leader or poll.proxy:
             return
         if not self._is_silence_decided and poll.answered >= self._lost_at + LONG_SILENCE_S:

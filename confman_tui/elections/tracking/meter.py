@@ -79,9 +79,9 @@ class ElectionMeter:
         self._term_increases: deque[tuple[ElectionStep, int]] = deque(maxlen=64)
         self._open_election: OpenElection | None = None
         self._earlier_handovers: deque[OpenElection] = deque()
-        """Those whose successor was lost in turn, before their old leader was seen to follow it."""
+        """The handovers whose new leader was lost in turn, before their old leader was seen to follow."""
         self._first_failures: deque[tuple[float, CauseDiagnosis | None]] = deque(maxlen=64)
-        """The `OpenElection.first_failure` of the latest elections, each after its origin."""
+        """The `OpenElection.first_failure` of the latest elections, as (origin, first failure)."""
         self._agreed_leader: tuple[str, float] | None = None
         self._reads: deque[tuple[float, float, int, int]] = deque(maxlen=_MAX_READ_INTERVALS)
         self._load_since = float("-inf")
@@ -195,6 +195,17 @@ class ElectionMeter:
     # Steps of an election
 
     def _on_leader_lost(self, fact: Fact, node: str, step: ElectionStep) -> tuple[Election, ...]:
+        """Open an election for the loss of the leader ``node``, and return the elections that this ends.
+
+        If the previous election is still being measured, there are four situations:
+
+        - It seems to be a handover: A hands over to B at 5.0 s, and B to C at 5.1 s. These are two elections. The first
+          waits in ``_earlier_handovers`` until A is seen to follow.
+        - A write was acknowledged under its winner. It is over, even if not all nodes have followed yet.
+        - No write was: A is killed at 5.0 s, B leads from 6.0 s and is paused at 6.25 s, and C leads from 8.0 s. For
+          clients that is one outage, so it stays one election, from A to C. No new election is opened.
+        - It is over, and only waits for the throughput to recover. That waiting ends here.
+        """
         ended: tuple[Election, ...] = ()
         opened = self._open_election
         if opened is not None and opened.ended is None:

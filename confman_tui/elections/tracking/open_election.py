@@ -75,7 +75,7 @@ class OpenElection:
     may_have_resigned: bool = False
     """See `ElectionEvidence.may_have_resigned`."""
     is_handed_on: bool = False
-    """Whether it seemed to be a transfer when its successor was lost in turn."""
+    """Whether the new leader was lost in turn before this election was over, which until then seemed a transfer."""
     responses: RecentResponses | None = None
     """The polls and writes around the successor's `campaign`; None until they are all collected."""
     membership: Membership = field(default_factory=lambda: Membership.assumed(()))
@@ -87,12 +87,22 @@ class OpenElection:
 
     @property
     def first_failure(self) -> CauseDiagnosis | None:
-        """The cause that holds whatever became of the later polls, if there is one."""
+        """The cause that the first polls proved, even if later polls show nothing; else None. See `FirstFailure`."""
         if self.campaign is not None and self.campaign.at - self.origin < MIN_SILENCE_BEFORE_CAMPAIGN_S:
             return None
         return self._first_failure.found
 
     def record_poll(self, poll: Poll, log: ResponseLog) -> None:
+        """Note what a poll shows of the old leader's fate, which later decides the election's cause.
+
+        - It reports another role before any leader serves again: it was deposed, and did not just stall.
+        - It names a leader in a higher term: it has rejoined. A higher term alone is not enough, since a node that is
+          cut off raises its term by itself.
+        - It knows no leader in its old term: it has stepped down. If it then refuses connections before the election is
+          over, it has left. For example, it steps down at 4 s, its successor leads from 5 s, and it exits at 8 s.
+
+        ``log`` forgets old polls, so a copy is kept once they reach `LONG_SILENCE_S` beyond the successor's campaign.
+        """
         self._first_failure.record_poll(poll, log, self.membership)
         if poll.node == self.old_leader and self.serving is None and _reports_other_role(poll):
             self.was_deposed = True
@@ -119,7 +129,7 @@ class OpenElection:
 
     @property
     def _has_ended_old_leader(self) -> bool:
-        """Whether our own fault has. A refused connection alone does not show it: only the port may be closed."""
+        """Whether our own fault has ended the old leader's process. A refused connection may only be a closed port."""
         return self.fault is not None and self.fault.node == self.old_leader and self.fault.kind.ends_process
 
     def on_old_leader_removed(self, at: float) -> None:
@@ -185,7 +195,16 @@ class OpenElection:
 
     def with_cause(self, election: Election, log: ResponseLog, suspected_action: str, *, transfers: bool) -> Election:
         """Return the election with its cause, if known. ``suspected_action`` describes anything this program did that
-        may have caused it; ``transfers`` is whether the system supports leadership transfers."""
+        may have caused it; ``transfers`` is whether the system supports leadership transfers.
+
+        A stall has no cause, since nobody was elected. Otherwise the first of these decides:
+
+        - An injected fault, even if the leader handed over as we stopped it. ``transfer`` is then set too.
+        - A handover that someone else asked for.
+        - What the polls around the campaign show (`diagnose_cause`).
+        - If that is unknown, what the first polls after the loss proved (`first_failure`). Vault's standbys stall some
+          seconds after their active server froze, so that only those first polls show which node failed.
+        """
         if election.stalled:
             return election
         fault = self.fault
