@@ -133,7 +133,13 @@ class ConnectionChecker:
 
 
 def _collect_result(attempts: _NodeAttempts, poll: Poll) -> None:
-    """Count a finished attempt. A failure waits for a successful poll that was sent after it."""
+    """Count the node's finished attempt, if it has one. ``poll`` is a successful poll of that node.
+
+    - A failure waits for a successful poll that was sent after it. A node that shuts down refuses new connections a
+      moment before its polls fail, and `ConnectionChecker.attach` then drops the attempt.
+    - The first failure only puts the node in doubt, and the second in a row is an error. A success clears both.
+    - An attempt that failed because of this machine, as when it has no file descriptors left, counts neither way.
+    """
     if attempts.task is not None and attempts.task.done():
         attempts.ended = poll.answered, attempts.task.result()
         attempts.task = None

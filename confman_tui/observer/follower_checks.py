@@ -1,4 +1,8 @@
-"""Asks the leader which followers it hears from and can reach, on a plug-in that has `Plugin.follower_contacts`."""
+"""Asks the leader which followers it hears from and can reach, on a plug-in that has `Plugin.follower_contacts`.
+
+A follower's own status can mislead. A Vault standby that comes back at another address names its leader and forwards
+requests, so it looks like a working voter, although the leader can't send it the log.
+"""
 
 from __future__ import annotations
 
@@ -109,6 +113,12 @@ class FollowerChecker:
         )
 
     def _endpoint_of(self, advertised_url: str, view: ClusterView) -> str | None:
+        """Return the endpoint of the follower that advertises this URL, or None unless that is certain.
+
+        A wrong match would credit one node with another's contact, so an alias that was only guessed from its port does
+        not count. The port alone is enough only on this machine: ``localhost:8200`` is the endpoint ``127.0.0.1:8200``,
+        if no other loopback endpoint has that port.
+        """
         url = normalise(advertised_url)
         if url is None:
             return None

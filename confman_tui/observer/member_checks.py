@@ -1,5 +1,9 @@
 """Checks that each member serves a read, a linearizable one where the system has them, and whether it still responds
-when its status poll times out."""
+when its status poll times out.
+
+A poll only asks a node for its status, and a member that names its leader may still serve nothing. So the observer
+sends these checks beside its polls, and attaches their results to the polls, from which the cluster's health follows.
+"""
 
 from __future__ import annotations
 
@@ -112,6 +116,15 @@ class MemberChecker:
             self._start_if_due(poll, view, checks, fast=fast)
 
     def _start_if_due(self, poll: Poll, view: ClusterView, checks: _EndpointChecks, *, fast: bool) -> None:
+        """Start a check if the polled node is worth checking, and its interval has passed.
+
+        A ready node is checked, unless it is a learner, which refuses clients. A node whose poll timed out is checked
+        if the system's check needs a quorum: it may serve although its status request hangs.
+
+        Checks cost the cluster requests, so a healthy member gets 12 a minute, and a failing member 60. After any
+        change in the cluster, the last result may be outdated, so the next check comes almost at once. Each check of a
+        load balancer reaches only one member, so the interval is divided by the number of members.
+        """
         silent = poll.kind is PollKind.TIMEOUT
         if not ((silent and self._needs_quorum) or (poll.ready and not poll.learner)):
             return
@@ -135,6 +148,16 @@ class MemberChecker:
         await self._transport.aclose()
 
     async def _check(self, node: str, poll_timed_out: bool, is_balancer: bool) -> None:
+        """Send the read to the node, and store the result for its next polls.
+
+        If the poll timed out, the node is also asked for a mere sign of life, which it gives even if its disk hangs.
+        That tells a stuck member from a frozen process. It is stored at once, since the read may hang until its
+        timeout.
+
+        A read that needs a quorum shows that the member works with the others, and is stored as ``serves``. A local
+        read shows nothing about the others, and is stored as ``answers``. Behind a load balancer, the response also
+        tells which member was checked, on systems whose responses name it.
+        """
         checks, health = self._checks[node], self._health_check_requests
         check = (poll_timed_out and health.serves_without_status) or health.serves
         transport = self._new_transport() if is_balancer else self._transport

@@ -182,7 +182,7 @@ class BalancerDetector:
         self._member_switches = Counter[str]()
         self._previous_polls: dict[str, Poll] = {}
         self._claimed_names: dict[str, str] = {}
-        """The name under which each endpoint without an ID last claimed to lead, since its process may have started."""
+        """The name under which each endpoint without an ID first claimed to lead, since it last refused a poll."""
         self._recent_polls: dict[tuple[str, object], Poll] = {}
 
     def filter_poll(self, poll: Poll, membership: Membership) -> Poll:
@@ -262,6 +262,15 @@ class VoterListReader:
         self._read_tasks: dict[str, asyncio.Task[None]] = {}
 
     def attach(self, poll: Poll, membership: Membership) -> Poll:
+        """Return the poll with its node's own list of voters, and start reading that list if a read is due.
+
+        A list costs a request, so each voter is asked once. It is asked again, every `VOTER_LIST_READ_INTERVAL_S`, only
+        while the members name different leaders, or some list differs from the known membership. A single endpoint has
+        no other to disagree with, and is never asked.
+
+        After a failed poll, and for a proxy or a learner, what the node reported before is dropped. So a node that is
+        down keeps no disagreement alive, and is asked anew when it returns.
+        """
         node = poll.node
         if poll.own_name is None or poll.proxy or poll.learner or not membership.reported:
             self._leaders.pop(node, None)

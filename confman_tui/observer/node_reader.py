@@ -53,6 +53,13 @@ class _Reader:
             self._own_logs.end_commands()
 
     def _take_step(self) -> None:
+        """Wait for a command from the program, at most until the logs are to be polled again, and do what is due.
+
+        Election events are sent in the step that finds them. A reading (memory, disk space and the log lines) costs
+        more. It is sent when the program requests one, and from then on every `PERIOD_S`. The nodes' log files and
+        names are looked up again with each reading, and after each command (``has_news``), which may bring new process
+        IDs or names.
+        """
         request = 0
         wait_s = max(0.0, min(LOG_POLL_INTERVAL_S, self._due_at - self._clock()))
         has_news = bool(select.select([STDIN], [], [], wait_s)[0])

@@ -8,12 +8,14 @@ from confman_tui.cluster.states import Poll, PollKind
 
 
 class RoleOnlyPolls:
-    """Takes each follower to follow the responding node that began to claim the leader's role last, or has the highest
-    term. Such a poll keeps `Poll.has_only_role`, so that this is never shown as the follower's own report.
+    """Assumes a leader for each follower: of the responding nodes that claim to lead, the node with the highest term
+    or, failing that, the newest claim. Such a poll keeps `Poll.has_only_role`, so that the assumed leader is never
+    shown as the follower's own report.
 
     Example: A leads, is paused, and B is elected. A wakes up and still claims to lead, but its claim is the older one.
 
-    Elsewhere a follower without a leader's name has no leader. So nothing is completed once any node has named one.
+    In a store whose nodes do name their leader, a follower that names none has none. So nothing is completed once any
+    node has named a leader.
     """
 
     def __init__(self) -> None:
@@ -24,6 +26,13 @@ class RoleOnlyPolls:
         self._claimed_since: dict[str, float] = {}
 
     def complete(self, poll: Poll) -> Poll:
+        """Return the poll, with an assumed leader if it is a follower's and names none. Call this with every poll.
+
+        - Some node has named a leader: B names A, and C names nobody. Then C really has no leader, and stays not ready.
+        - No node has claimed to lead yet, so it is unknown whether this store names its leaders. Nothing is assumed.
+        - A node claims to lead, in the follower's term or a later one. The follower is ready, and follows that node.
+        - No such claim is left, as when all nodes report the follower's role. The follower stays not ready.
+        """
         if poll.leader is not None and not poll.has_only_role:
             self._nodes_name_leaders = True
         if not self._nodes_name_leaders:

@@ -23,7 +23,7 @@ from confman_tui.observer.logs.new_messages import NewMessages
 from confman_tui.observer.logs.snapshot_timer import SnapshotTimer
 
 _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
-"""Also an ID in hex, and a duration with its unit."""
+"""A number, an ID in hex such as ``bca98a42d68bca8f``, or a duration with its unit such as ``12ms``."""
 _MESSAGE_ID_BYTES = 6
 _POSSIBLE_CAUSES = (ElectionEventKind.DISK_ERROR, ElectionEventKind.SLOW_FSYNC, ElectionEventKind.DEFRAGMENTATION)
 """The lines of all other events are an election's own steps, or routine like a snapshot."""
@@ -79,8 +79,18 @@ class ClusterLogs:
         self.snapshots.forget_start(node)
 
     def poll(self) -> tuple[LoggedEvent, ...]:
-        """Read the new lines, and return their events. The first poll only learns the nodes' names and roles: its
-        lines may be of any age."""
+        """Read the new lines, and return their election events.
+
+        The same lines also feed `new_messages`, `errors`, `snapshots` and the log that `take_lines` returns. Some are
+        left out:
+
+        - The first poll of the files in ``paths`` reads lines of any age. They tell the parsers the nodes' names and
+          roles, but give no events, errors or snapshots.
+        - In a flood, `EventLimit` drops events: of 100 pre-votes and a win in one second, five pre-votes and the win
+          remain.
+        - A line that is an election's step, such as a vote, is no new message. A disk error is both an event and a new
+          message, since it may be the cause.
+        """
         for tail in self._tails:
             tail.mark_end()
         now = self._clock()

@@ -19,7 +19,7 @@ MAX_ERRORS_PER_NODE = 50
 _MAX_TEXT_CHARS = 200
 _MAX_WHOLE_CHARS = 1000
 _WORD_WITH_NUMBER = re.compile(r"\b(?:[^\W\d]*\d\w*|[a-f]{4,}\b)")
-"""Also a duration with its unit, and an ID, which in hex may have only letters."""
+"""A word with a digit, such as ``12ms`` or ``bca98a42``, or an ID in hex that has only letters, such as ``bcaf``."""
 _SEVERAL_NUMBERS = re.compile(r"0(?:[.,:]0)+")
 
 

@@ -1,4 +1,8 @@
-"""Finds the messages that a node has not logged lately, whatever its system. `UnusualLineLog` picks from them."""
+"""Finds the messages that a node has not logged lately, whatever its system. `UnusualLineLog` picks from them.
+
+No parser knows a line such as "the certificate has expired", but it may explain the election that follows. Messages are
+compared by their "pattern", which is their level and their first words without details such as keys and numbers.
+"""
 
 from __future__ import annotations
 
@@ -22,9 +26,13 @@ MAX_PER_S = 5
 _MAX_REMEMBERED = 5_000
 MAX_JOINED_LINES = 4
 _PATTERN_WORDS = 6
+# Matches: level=warning msg="slow put" key=apple
 _LOGFMT_MESSAGE = re.compile(r'(?:time|ts|level)=.*? msg="([^"]*)"')
 _QUOTED = re.compile(r""""[^"]*"|'[^']*'""")
 _PLAIN_WORD = re.compile(r"(?<!\S)[^\W\d_]+(?=[:;,.!]*(?:\s|$))")
+"""A word of letters only: ``slow``, ``put`` and ``of`` in ``slow put of /app/pear``."""
+# Matches: starting an election
+# Matches: raft.node: b2 lost leader a1 at term 3
 _TELLS_NOTHING = re.compile(
     # what any election or snapshot brings
     r"(?i)\belect(?:ion|ed)|vote\b|\bat term \d|\[term:? \d|\b(?:no|not|lost|new) (?:the |a |cluster )?leader"
@@ -50,7 +58,15 @@ class NewMessages:
         self._followed_since[node] = now
 
     def add(self, message: Sequence[NodeLogLine], now: float) -> None:
-        """``message`` is a line with those that continue it."""
+        """Record a message, which is a line with those that continue it, and keep it for `take` if it is new.
+
+        A message is not new if the node logged its pattern within `MIN_PAUSE_S`, or if a log command may have printed
+        it long after it was logged. Nor is it in the first `LEARNING_S` of a log, in which everything would seem new.
+        Such messages are still recorded, so that their repeats are recognized.
+
+        "starting an election" comes with every election, and so explains none. A fatal line is kept even if it has such
+        words, as in "panic: no room for the vote".
+        """
         first = message[0]
         if first.level < LogLevel.INFO or is_stack_frame(first.text):
             return

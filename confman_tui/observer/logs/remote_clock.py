@@ -125,6 +125,17 @@ class RemoteClock:
         self._unconfirmed.clear()
 
     def add(self, lines: Sequence[ArrivedLine], *, is_backed_up: bool) -> None:
+        """Hold back the lines that have just arrived, and confirm them as fresh if their lead shows that.
+
+        - With ``is_backed_up``, more output is waiting. Such a batch is no evidence: a backlog of old lines can seem to
+          keep pace.
+        - The lead that this clock had so far confirms the batch.
+        - Another clock's lead, or keeping pace, can be chance: on a clock that is 300 s ahead, lines that are 300 s old
+          seem fresh. So these don't confirm a batch whose last win is for a term that had begun before the command
+          started.
+
+        An unconfirmed lead is remembered, since a later batch may keep pace with it.
+        """
         if not lines:
             return
         batch = _Batch(lines, is_backed_up)
