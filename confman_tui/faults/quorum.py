@@ -1,7 +1,10 @@
 """Decides whether a fault would leave the cluster without a quorum. No I/O.
 
-The functions return the reason as text, or an empty text if the fault is safe. They are cautious: a voter counts only
-if it is known to work and to have caught up, and a link only if it was observed to work.
+There are two questions. Before a drill or a schedule starts, `why_never_safe` asks whether this cluster can spare a
+voter at all. Before each fault, `quorum_risk` asks whether it can spare this node now.
+
+Both return the reason as text, or an empty text if the fault is safe. They are cautious: a voter counts only if it is
+known to work and to have caught up, and a link only if it was observed to work.
 """
 
 from __future__ import annotations
@@ -33,7 +36,7 @@ def unavailable_endpoints(log: FaultLog) -> dict[str, str]:
             reasons[node.node] = why
 
     # A "cycle" is a fault on one node, with its undo and the node's recovery.
-    for cycle in log.unconfirmed_kills():
+    for cycle in log.unconfirmed_kills():  # the node still responds, but a slow kill may yet end it
         reasons.setdefault(cycle.node, f"possibly still being {PAST_TENSE[cycle.fault.kind]}")
     for cycle in log.unrecovered():
         if not cycle.fault.kind.removes_node:
@@ -57,6 +60,7 @@ def why_never_safe(membership: Membership, activity_name: str) -> str:
             f"{activity_name} needs at least three nodes that vote, and this cluster has {voters}{besides}: "
             "a fault would remove the quorum"
         )
+    # A voter that is not in --nodes can't be observed, and may be down already.
     if membership.spare_votes(membership.endpoints) < 1:
         listed = max(0, membership.votes(membership.endpoints) - membership.unidentified_non_voters)
         are = "are certain to be" if membership.unidentified_non_voters else "are"
@@ -71,7 +75,12 @@ def _unreadable_text(membership: Membership) -> str:
 
 
 def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
-    """Return why this fault may leave no quorum, as part of a sentence; empty if the fault is safe."""
+    """Return why this fault may leave no quorum, as part of a sentence; empty if the fault is safe.
+
+    A fault is safe whatever the cluster's state if it takes no further vote: it is an undo, or the node has no vote,
+    or an earlier fault has removed the node already, as when a paused node is killed. Any other fault is unsafe while
+    the voters are not known. For a partition, call `FaultInjector.quorum_risk`, which checks both ends of the link.
+    """
     already_away = any(cycle.fault.kind.removes_node for cycle in log.awaiting_undo(node))
     membership = log.view.membership
     worsens_links = kind.takes_amount  # a delay, or a share of lost messages
@@ -90,7 +99,14 @@ def quorum_risk(log: FaultLog, kind: FaultKind, node: str) -> str:
 
 def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[str, str]) -> str:
     """Return why losing ``endpoint`` may leave no working quorum; empty if it is safe, whoever the voters may be.
-    With an empty ``endpoint``, check the cluster as it is. ``missing`` maps each unavailable endpoint to its state."""
+
+    With an empty ``endpoint``, check the cluster as it is. ``missing`` maps each unavailable endpoint to its state.
+
+    The voters that are left must be a majority, and must all reach each other. With the voters a, b and c, losing a
+    is unsafe if c is down, and also if the link between b and c is down or was not observed to work. If the member
+    list does not say which members have no vote, the worst choice is assumed. No loss is safe while the members
+    contradict each other, as in a split brain.
+    """
     if health.contradictions:
         return health.contradictions[0].text
     others = [member for member in health.members if member.endpoint != endpoint]

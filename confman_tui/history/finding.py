@@ -1,4 +1,9 @@
-"""`Finding`: something that bears on a verdict, as plain data, which front ends show without knowing the check."""
+"""`Finding`: something that bears on a verdict, as plain data, which front ends show without knowing the check.
+
+Each check of a run, such as the durability check, returns one finding. It has a status, *statements* that say what was
+found ("3 writes were lost"), and may have `Evidence` and an `Example` that show it. Other reasons for an exit code or a
+warning are findings too. `confman_tui.results.verdict` combines the findings into the verdict.
+"""
 
 from __future__ import annotations
 
@@ -80,7 +85,7 @@ class Finding:
     """The name of the check, such as ``durability``; empty for another reason."""
     status: FindingStatus
     summary: str = ""
-    """A text that is shown as it is, if there are no ``statements``: an error's message, or what was saved."""
+    """The text to show if there are no ``statements``: an error's message, or a sentence from a saved file."""
     exit_code: int = EXIT_OK
     """If the check failed or is inconclusive, a 0 is replaced by `EXIT_DATA_LOSS` or `EXIT_INCONCLUSIVE`."""
     brief: Reason = Reason.NONE
@@ -93,7 +98,7 @@ class Finding:
     example: Example | None = None
     """The history of one key that shows the violation in ``brief``."""
     other_examples: tuple[Example, ...] = ()
-    """One for each further kind of violation."""
+    """An example for each further kind of violation that the check found."""
 
     @classmethod
     def of_check(
@@ -138,7 +143,7 @@ class Finding:
 
     @property
     def bottleneck(self) -> Bottleneck:
-        """The case, if the finding is that this machine was the limit."""
+        """What limited the run, if the finding is that this machine did; else `Bottleneck.NOT_RECORDED`."""
         return next((case for case in Bottleneck if case == self.metrics.get("bottleneck")), Bottleneck.NOT_RECORDED)
 
     @property
@@ -146,7 +151,8 @@ class Finding:
         return () if self.example is None else (self.example, *self.other_examples)
 
     def with_examples(self, examples: Iterable[Example]) -> Finding:
-        """Return the finding with the first example of each kind, which takes over the others' affected nodes."""
+        """Return the finding with these examples in place of its own, in the order of `ExampleKind`. Of each kind only
+        the first example is kept, and its ``affected_nodes`` become those of all examples of that kind."""
         by_rank: dict[int, Example] = {}
         for example in examples:
             first = by_rank.get(example.rank, example)
@@ -175,12 +181,16 @@ class Finding:
 
     @property
     def identity(self) -> tuple[object, ...]:
-        """What two runs share if they have the same finding, whatever its counts."""
+        """A key that is equal for the same finding in two runs, whatever its counts: for 2 lost writes and for 3."""
         about = tuple((statement.kind, statement.subject) for statement in self.statements)
         return self.check, self.exit_code, self.affects_verdict, about or self.summary, frozenset(self.nodes)
 
     def says_the_same_as(self, other: Finding) -> bool:
-        """Return whether the other finding is this one, which may have been saved as text meanwhile."""
+        """Return whether both findings report the same thing, such as an interruption that a command and its run have.
+
+        A finding that was saved as text and read again has only a ``summary``. That can't be compared with statements,
+        so if only one of the findings has statements, the same word and exit code are enough.
+        """
         if (self.word, self.exit_code) != (other.word, other.exit_code):
             return False
         if self.statements and other.statements:

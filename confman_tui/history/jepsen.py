@@ -81,6 +81,13 @@ class ParsedHistory:
             self._add_operation(operation, end=number + 1)
 
     def _add_event(self, event: _Event, line: int) -> None:
+        """Begin an operation at an ``invoke``, or complete the pending operation of the event's process.
+
+        The order of the lines is taken as the order in time, so ``time`` is optional, and is only checked against
+        that order. A process has one operation at a time, which is how a completion finds its invoke. A write and a
+        compare-and-swap have their value from the invoke; a read gets its value from its ``ok``. In the module's
+        example, the write of 3 lasts from line 1 to line 3, and the read of 3 from line 2 to line 4.
+        """
         if event.time is not None:
             if event.time < self._latest_event_time:
                 raise ValueError("its time is before that of an earlier line; lines must be in time order")
@@ -137,7 +144,7 @@ class ParsedHistory:
 
 
 def _completes(event: _Event, invoke: _Event) -> bool:
-    """Return whether the event fits the invoke. It may leave out the key and the value."""
+    """Return whether the event can be the completion of this invoke. A completion may omit the key and the value."""
     if event.f != invoke.f or event.key not in (invoke.key, None):
         return False
     if event.type == "ok" and event.f != "read":
@@ -150,7 +157,7 @@ def _encode_json(value: Any) -> str:
 
 
 class _ProcessNumbers:
-    """Hands out Jepsen's process numbers: the lowest that is idle, or else a new one."""
+    """Hands out Jepsen's process numbers: the lowest number that is idle, or else a new number."""
 
     def __init__(self) -> None:
         self._idle: list[int] = []

@@ -64,7 +64,17 @@ class Search(Generic[Op, State]):
         return self._operations[self._operation_at_position[self._furthest_end_position]].operation
 
     def run(self, max_steps: int = MAX_STEPS) -> bool | None:
-        """Return whether the history is linearizable, or None if that is undecided after ``max_steps``."""
+        """Return whether the history is linearizable, or None if that is undecided after ``max_steps``.
+
+        The search walks along the events of the operations that are not placed yet. At a start, it places that
+        operation next, if the model allows it and the result was not tried before, and walks again from the first
+        event. An end means that its operation can't be put off any longer, but could not be placed. So the latest
+        placement is taken back, and the walk goes on behind that operation's start.
+
+        Example: a write of 1 lasts from 0 s to 3 s, and a read from 1 s to 2 s returns the initial value. The write is
+        placed first. Then the read does not fit, and its end is reached, so the write is taken back. The read is
+        placed instead, and then the write.
+        """
         placed = _PlacedOperations(0, 0)
         tried: set[tuple[int, int, State]] = set()
         path: list[tuple[int, _PlacedOperations, State]] = []

@@ -53,7 +53,7 @@ class SpilledBlock(msgspec.Struct, frozen=True):
 
 
 class SpillFile:
-    """An unnamed temporary file of blocks. It disappears with its last user or with the process. Thread-safe."""
+    """An unnamed temporary file of blocks, which lasts while this object or any of its blocks does. Thread-safe."""
 
     def __init__(self) -> None:
         self._descriptor: int | None = None
@@ -148,7 +148,7 @@ class OperationLog:
             digits = bytes.fromhex(tail)
         except ValueError:
             digits = b""
-        # fromhex also accepts blanks and capitals, which would not be restored
+        # fromhex also accepts blanks and capitals, which would not be restored. And a prefix number has only one byte.
         if (
             len(digits) == 6
             and digits.hex() == tail

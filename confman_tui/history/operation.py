@@ -57,7 +57,8 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     namespace: str
     key: str
     value: Annotated[int, Meta(ge=0)]
-    """64 bits: the number that was written or read, or the `value_digest` of a payload."""
+    """64 bits: the number that was written or read, or the `value_digest` of a payload. For a counter, which the load
+    increments by compare-and-swap (CAS), it is the count itself."""
     start: float
     end: float
     node: str
@@ -69,7 +70,9 @@ class Operation(Struct, frozen=True, array_like=True, gc=False):
     client: Annotated[int, Meta(ge=0, lt=1 << 32)] = 0
     """Number of the user, reader or watcher."""
     revision: Annotated[int, Meta(ge=-(1 << 63), le=(1 << 63) - 1)] = 0
-    """A second number that depends on the kind: a revision, the value that a CAS expects, a TTL."""
+    """A second number, whose meaning depends on the kind. A `Kind.CAS` has the value that it expects here: for a
+    counter that is the old count, and not the store's revision. A `Kind.VERIFY` has flags such as `BEHIND`, a watch's
+    event has the store's revision, and a lease's grant has the TTL."""
     rejected: bool = False
     """Whether the request was invalid, throttled or denied, which says nothing about availability. Not logged."""
 

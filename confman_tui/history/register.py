@@ -49,6 +49,9 @@ def register_history(operations: Sequence[Operation]) -> list[Interval[Operation
     An indeterminate write may take effect at any later time, so it has no end, which makes a search long. Therefore
     it is left out if nobody can have seen its value. And if no other write has the same value, it is taken to end
     when that value was first seen.
+
+    Example: writes of 4 and of 5 time out. No read returns 4, so that write is left out. The first read that returns 5
+    ends at 7.2 s, so the write of 5 has taken effect by then.
     """
     succeeded = [operation for operation in operations if operation.ok]
     indeterminate = [
@@ -90,7 +93,7 @@ def apply_to_register(state: int, operation: Operation) -> tuple[bool, int]:
     if operation.kind is Kind.REGISTER_READ:
         return operation.value == state, state
     if operation.kind is Kind.CAS and operation.revision != state:
-        return not operation.ok, state  # only an indeterminate one may have found another value
+        return not operation.ok, state  # it found another value, so it can't have been acknowledged
     return True, operation.value
 
 

@@ -36,14 +36,15 @@ class Statement(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     default. So a released field keeps its name, and a field that is added to a released kind needs a default."""
 
     kind: ClassVar[str]
-    """The name under which it is saved, which never changes its meaning."""
+    """The name under which statements of this class are saved. A released name never changes its meaning."""
     model_field: ClassVar[str] = ""
-    """The name of a field that is a dataclass. Its `scalar_fields` are saved in its place."""
+    """The name of the field that holds a dataclass, if any, such as ``verification``. In place of that field, the
+    dataclass's `scalar_fields` are saved."""
 
     nodes: tuple[str, ...] = ()
-    """The base URLs of the nodes that it is about."""
+    """The base URLs of the nodes that the statement is about."""
     subject: str = ""
-    """What else it is about, such as a threshold, or a member's name."""
+    """What else the statement is about, such as a threshold, or a member's name."""
 
     @property
     def word(self) -> Reason:
@@ -90,7 +91,7 @@ class NodeCondition(Statement, frozen=True, kw_only=True):
     """A statement on the condition that a node is in, which may change."""
 
     at_run_end: bool = False
-    """Whether it is part of a run's result. That is shown long afterwards too, so it is worded in the past tense."""
+    """Whether the statement is part of a run's result, which is also read much later and so uses the past tense."""
 
 
 class Quote(Statement, frozen=True):

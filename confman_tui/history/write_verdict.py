@@ -1,4 +1,10 @@
-"""`Verification`: the result of reading a run's writes back, as frozen data."""
+"""`Verification`: the result of reading a run's writes back, as frozen data.
+
+After a run, the durability check reads the written keys from each node. It may also read *seeded* keys, which were
+written before the run. A verification has *failed* if it found wrong data, and has *passed* only if it also read enough
+to be `Verification.conclusive`. For example, if only one node of three could be read, it is inconclusive although that
+node has every write.
+"""
 
 from __future__ import annotations
 
@@ -42,7 +48,7 @@ class Breach(StrEnum):
 
 
 class WriteKind(StrEnum):
-    """What the write was that a violated key fails to reflect."""
+    """The kind of the write that a key with a violation should reflect, but does not."""
 
     WRITE = "write"
     DELETE = "delete"
@@ -139,7 +145,8 @@ class Verification:
     @property
     def conclusive(self) -> bool:
         """Whether the check proves something: some writes were acknowledged, every write selected for checking was read
-        from a majority, and none differed only on nodes that had not caught up."""
+        from a majority, and none differed only on nodes that had not caught up. In a run that sent no write, seeded
+        keys take the place of acknowledged writes."""
         open_ = self.unread + self.unproven + self.not_caught_up
         has_proof = self.checked > 0 and self.acknowledged > 0 if self.has_writes else self.seeded > 0
         return has_proof and open_ == 0 and self.majority_read

@@ -84,17 +84,17 @@ class VerdictReason:
 
     finding: Finding
     part: str = ""
-    """The name of the scenario, step or drill that has it; empty if the result itself has."""
+    """The name of the scenario, step or drill that has the finding; empty if it is the result's own."""
     repeats: tuple[int, ...] = ()
-    """The numbers of the repeats that have it; empty if all have."""
+    """The numbers of the repeats that have the finding, from 1; empty if all repeats have it."""
     run_id: str = ""
-    """The saved run that shows it; empty if there is none."""
+    """The saved run that shows the finding; empty if there is none."""
     cause: Finding | None = None
-    """The finding from which it follows, if any."""
+    """The finding of which this finding is only a consequence, if any."""
 
     @property
     def code(self) -> int:
-        """The exit code that it causes; 0 for a warning."""
+        """The exit code that the finding causes; 0 for a warning."""
         return self.finding.exit_code
 
     @property
@@ -113,7 +113,7 @@ class Verdict:
 
     @property
     def failures(self) -> list[VerdictReason]:
-        """The reasons for an exit code other than 0; the first decides which."""
+        """The reasons that cause an exit code other than 0. The first reason's code is the verdict's."""
         excused = (EXIT_OK, *OVERLOAD_CODES) if self.is_trial else (EXIT_OK,)
         return [reason for reason in self.reasons if reason.code not in excused]
 
@@ -126,6 +126,7 @@ class Verdict:
         if not self.reasons:
             return State.PASSED
         if self.exit_code == EXIT_OK:
+            # A reason that has an exit code, but is no failure, is the overload of a trial.
             return State.OVER_LIMIT if self.reasons[0].code else State.PASSED_WITH_WARNINGS
         return State.INCONCLUSIVE if self.exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED) else State.FAILED
 
@@ -149,8 +150,9 @@ class Verdict:
 
     @property
     def only_local_limit(self) -> str:
-        """The label of the one warning if that is about this machine, as when it is busy, and else nothing. Such a
-        limit usually holds for every run of a suite, and is then said once."""
+        """The label of the warning that this machine limited the run, such as ``this machine is busy``; empty if the
+        run failed or has any other warning. Such a limit usually holds for all runs of a suite, so front ends show it
+        only once."""
         is_only_limit = all(reason.word == Reason.GENERATOR_BOUND for reason in self.reasons)
         return self.main_label if is_only_limit and self.state is State.PASSED_WITH_WARNINGS else ""
 
@@ -184,7 +186,7 @@ def reasons_of_part(parent: object, part: AnyResult, name: str) -> Iterator[Verd
 
 
 def verdict_of_reasons(reasons: Iterable[VerdictReason]) -> Verdict:
-    """Put the reasons into the order of their exit codes; those with the same code stay in theirs."""
+    """Return a verdict with the reasons sorted by `EXIT_ORDER`. Reasons with the same exit code keep their order."""
     return Verdict(tuple(sorted(reasons, key=_place_in_verdict)))
 
 
@@ -221,7 +223,11 @@ def _own_reasons(result: AnyResult, findings: Iterable[Finding], part: str = "")
 
 
 def _reasons_of_repeats(result: ScenarioResult) -> Iterator[VerdictReason]:
-    """Yield each reason of the repeats once, with their numbers, and with its counts summed where it has any."""
+    """Yield each reason of a scenario's repeats once, with the numbers of the repeats that have it.
+
+    Example: of three repeats, the first loses 2 writes and the third loses 1. That is one reason, with the repeats
+    (1, 3) and the finding on the totals: 3 lost writes. A reason that the totals lack keeps its latest finding.
+    """
     alike: dict[tuple[object, ...], list[tuple[int, VerdictReason]]] = {}
     for number, repeat in enumerate(result.parts, 1):
         for reason in reasons_of_part(result, repeat, ""):

@@ -1,4 +1,13 @@
-"""Keeps a schedule from removing the quorum unless it asks for that. No I/O."""
+"""Keeps a fault schedule (``--faults``) from removing the quorum unless it asks for that. No I/O.
+
+A schedule is written in advance, but the cluster may be slower than planned. Take ``kill node:2 @1s for 1s; kill node:3
+@2s for 1s`` on three nodes. As written, only one node is down at a time. But if node 2 needs 3 s to come back, a
+punctual second kill leaves one voter. So before each fault, `FaultScheduler` waits while `reason_to_delay` returns a
+reason. Then it asks `unintended_risk`, and halts the schedule if the quorum is still at risk.
+
+A fault *removes* a node if the node no longer counts towards the quorum, as after a kill, a pause or an isolation.
+``--no-quorum-guard``, which only demo and launched clusters allow, lets every step remove the quorum.
+"""
 
 from __future__ import annotations
 
@@ -24,14 +33,19 @@ class QuorumGuard:
         self._progress = progress
 
     def nodes_of(self, step: FaultStep) -> list[str]:
+        """Return the nodes that the step would hit now; none if its target, such as the leader, does not exist."""
         nodes = target_nodes_of_step(self._log, step, self._progress.node_by_step)
         if not nodes and step.target == LEADER and not (step.peer or self._guards_quorum):
             return self._leader_without_followers()
         return nodes
 
     def _leader_without_followers(self) -> list[str]:
-        """Return the node that led until all its followers were removed, if they only return at a later step. Such a
-        leader may step down within milliseconds, and no other can be elected."""
+        """Return the node that led until the schedule removed all its followers, if they only return at a later step.
+
+        Example: two steps ``kill follower ... until step:4`` are followed by ``kill leader``. The lone leader may step
+        down within milliseconds, and no other can be elected before step 4. So waiting for a leader is pointless, and
+        the third step hits the one node that is left, provided that it responds.
+        """
         view = self._log.view
         removed = {
             active.cycle.node
@@ -46,7 +60,22 @@ class QuorumGuard:
         return peer_of_step(self._log, step, self._progress.node_by_step)
 
     def reason_to_delay(self, step: FaultStep, number: int, kind: FaultKind, due: float, now: float) -> str:
-        """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
+        """Return the reason to wait before injecting this fault, or "" to stop waiting.
+
+        The scheduler asks again and again, from the time ``due`` on. Waiting helps in four cases:
+
+        - The target is not there, but may come: a node is recovering, ``kill leader`` is due during an election, or
+          polls have timed out for a moment, as on a busy machine.
+        - The target is ``majority`` or ``all``, and a node is still recovering from an earlier fault.
+        - The target itself is recovering, and does not respond yet, or its earlier fault has yet to be undone.
+        - The fault would cost the quorum now, but a node is recovering, or the step has only just become due.
+
+        "Just due" means less than `DOWN_AFTER_SILENCE_S` after ``due`` or after the latest recovery: for that long, a
+        silent node may only have missed a few polls. With ``--no-quorum-guard``, a step waits only for a target that is
+        missing, or that is recovering and does not respond.
+
+        "" does not mean that the fault is safe: `unintended_risk` decides that.
+        """
         view = self._log.view
         nodes = self.nodes_of(step)
         recovering = self._nodes_on_their_way_back(step, number)
@@ -71,9 +100,16 @@ class QuorumGuard:
         return self._injector.quorum_risk(kind, node, self.peer_of(step))
 
     def may_lose_quorum(self, step: FaultStep, number: int, node: str) -> bool:
+        """Return whether the user has asked for the loss of the quorum, so that the fault on ``node`` is not checked.
+
+        Besides the targets ``majority`` and ``all``, faults that overlap as written ask for that if they leave too few
+        voters. ``pause node:1 @1s for 10s; pause node:2 @2s for 10s`` does so on three voters, but not on five. Nodes
+        that are down for any other reason are not counted here, and a fault without any overlap never asks for it.
+        """
         if step.target in (MAJORITY, ALL) or not self._guards_quorum:
             return True
         membership = self._log.view.membership
+        # A partition costs one of its two ends. If ``node`` is one of them, it costs no further voter.
         overlapping = {
             node if node in active.cycle.fault.nodes else active.cycle.node
             for active in self._progress.in_effect
@@ -88,11 +124,12 @@ class QuorumGuard:
         return self._injector.fault_methods.guards_quorum
 
     def _nodes_on_their_way_back(self, step: FaultStep, number: int) -> set[str]:
-        """Return the nodes that are recovering, and those whose fault was meant to have ended, or may end, by now."""
+        """Return the nodes that are recovering, or still have a fault that is not meant to overlap with this step."""
         ending = [active.cycle for active in self._progress.in_effect if not active.is_meant_to_overlap(step, number)]
         return {cycle.node for cycle in ending} | {cycle.node for cycle in self._log.unrecovered() if cycle.recovering}
 
     def _can_elect(self) -> bool:
+        """Return whether enough voters are available to elect a leader."""
         view = self._log.view
         return view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
 
