@@ -12,7 +12,8 @@ Invariants:
 - A threshold without a value never passes: it ends as unknown.
 - A lower bound can fail an upper limit. If it does not, the threshold is inconclusive (`bounds`).
 - Write downtime is measured only while something writes. Without writes, a limit on it is inconclusive.
-- A threshold that only a standstill of the load has failed is inconclusive, and aborts nothing (`observed`).
+- A threshold that fails only because our load generator stood still, as after ^Z, is inconclusive and aborts nothing
+  (`observed`).
 - An upper limit on the length of write downtime passes only if it also holds with the measurement's ± added.
 - A whole run's count that is still below its required minimum is pending, not failed, so it can't abort the run.
 - A threshold that has aborted the run stays failed. Of repeated runs, the worst result counts.

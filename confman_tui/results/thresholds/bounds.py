@@ -40,11 +40,16 @@ def check_value(threshold: Threshold, value: float | None, why: str = "") -> Thr
 
 
 def as_lower_bound(threshold: Threshold, checked: ThresholdOutcome, why: str, highest: float = inf) -> ThresholdOutcome:
-    """Allow for a true value of up to ``highest``, unless ``why`` is empty. The result stands if all values in that
-    range give the same. For example, at least 4 s fails ``<3s``, passes ``>3s``, and leaves ``<5s`` inconclusive."""
+    """Recheck a result whose true value may be anywhere from the measured value up to ``highest``.
+
+    ``why`` is the reason for that doubt; if it is empty, the value is exact. The result stands if all values in the
+    range give the same result. For example, at least 4 s fails ``<3s``, passes ``>3s``, and leaves ``<5s``
+    inconclusive.
+    """
     lowest = checked.value
     if not why or lowest is None or highest <= lowest:
         return checked
+    # The two ends are not enough: a count of at least 2 fails ``==5`` at both, and may still be 5.
     nearest_to_limit = min(max(threshold.limit, lowest), highest)
     if threshold.passes(lowest) == threshold.passes(nearest_to_limit) == threshold.passes(highest):
         return replace(checked, is_lower_bound=True)

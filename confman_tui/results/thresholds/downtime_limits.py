@@ -22,7 +22,12 @@ def downtime_value(threshold: Threshold, outages_s: Sequence[float]) -> float:
 
 
 def check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
-    """Check the run's write downtime, of which any time without writes can hide more."""
+    """Check a threshold on the run's write downtime.
+
+    Downtime shows only while the load or the probe (``--probe``) writes, so each pause of the writes can hide an outage
+    of its own length. With an outage of 1.62 s and a pause of 4 s, ``downtime.max<1s`` fails, ``<3s`` is inconclusive,
+    and ``<5s`` passes.
+    """
     if not result.has_measured_downtime:
         if not result.outcome.requests:
             return check_value(threshold, None, "there was no request")
@@ -38,7 +43,13 @@ def check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOut
 
 
 def _check_outages(threshold: Threshold, result: ScenarioResult, outages: Sequence[Outage]) -> ThresholdOutcome:
-    """Check the measured downtime. An upper limit passes only if it holds at the top of each outage's interval."""
+    """Check the measured outages, allowing for two kinds of doubt.
+
+    - The downtime may be longer than measured: an outage had not ended, or some time was not observed. If that can
+      change the result, the threshold is inconclusive.
+    - Each outage has a margin of error. An upper limit on its length must hold with that margin added, or else the
+      threshold is unknown. An outage of 0.67 s with a margin of 0.19 s passes ``<1s``, but not ``<0.8s``.
+    """
     checked = check_value(threshold, downtime_value(threshold, [outage.seconds for outage in outages]))
     longest_possible = [math.inf if outage.lasting else outage.seconds for outage in outages]
     highest = downtime_value(threshold, [*longest_possible, *result.unobserved_writes_s])
@@ -51,6 +62,7 @@ def _check_outages(threshold: Threshold, result: ScenarioResult, outages: Sequen
     ):
         return checked
     upper_bounds = [outage.seconds + outage.uncertainty_s for outage in outages]
+    # An election during which few writes were sent may have had downtime that no write showed.
     upper_bounds += [gap.seconds + gap.margin for gap in map(unproven_downtime, result.elections) if gap.seconds]
     highest_s = downtime_value(threshold, upper_bounds)
     if threshold.passes(highest_s):

@@ -174,7 +174,10 @@ def why_no_requests(threshold: Threshold, result: ScenarioResult) -> str:
 
 
 def _check_client_stall(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
-    """Check the longest client stall. A failure that this program's own stalls can explain is only inconclusive."""
+    """Check the longest client stall. A failure that this program's own stalls can explain is only inconclusive.
+
+    For example, a client stall of 4 s does not fail ``stall.max<3s`` if this program itself was stalled for 2 s.
+    """
     stall_s = result.outcome.client_stall_s if result.outcome.requests else None
     checked = check_value(threshold, stall_s, "client stall was not measured")
     # The times in which the load itself stood still are left out here, since ``observed.py`` allows for them later.
@@ -242,6 +245,7 @@ def threshold_value(
 def _request_value(threshold: Threshold, requests: RequestStatistics) -> float | None:
     ok = requests.ok
     failed = requests.failed
+    # A whole run without requests has no failure count and no throughput. A window without any has both: zero.
     if threshold.request and not ok + failed and threshold.window_s is None:
         return None  # a mistyped name must not pass
     if threshold.aggregation == "count" and threshold.definition.family is MetricFamily.FAILURES:
@@ -251,7 +255,6 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
     if threshold.aggregation == "rate":
         return failed / (ok + failed) if ok + failed else None
     if threshold.aggregation == "rps":
-        # a window without any response still has a throughput: zero
         has_throughput = ok + failed > 0 or threshold.window_s is not None
         return requests.rps if has_throughput else None
     if not ok:
@@ -339,6 +342,7 @@ def _with_doubts_of(worse: ThresholdOutcome, *repeats: ThresholdOutcome) -> Thre
 
 
 def _worse_result(before: ThresholdOutcome, latest: ThresholdOutcome) -> ThresholdOutcome:
+    """Return the result with the worse state or, if the states are equal, with the worse value."""
     if _SEVERITY[latest.state] != _SEVERITY[before.state]:
         return max(before, latest, key=lambda result: _SEVERITY[result.state])
     if latest.value is None or before.value is None:

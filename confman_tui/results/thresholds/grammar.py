@@ -50,14 +50,19 @@ _UNITS = {
     Unit.BYTES: tuple(_BYTES_PER_UNIT),
 }
 _NUMBER_RE = re.compile(r"[0-9]+(?:[.,_][0-9]+| [0-9]{3}(?![0-9]))*")
+"""Matches ``50``, ``0.5``, ``1_000`` and ``10 000``, but only the ``20`` of ``20 30``."""
 _PERCENTILE_RE = re.compile(r"[0-9]+(?:[.,][0-9]+)?")
 _MAX_PERCENT_DECIMALS = 4
 _WORD_RE = re.compile(r"p(?=[0-9])|[A-Za-z_][A-Za-z0-9_]*")
+"""Matches ``first_write``, but only the ``p`` of ``p99``."""
 _DEFAULT_METRIC = "requests"
 _SCENARIO_RE = re.compile(r"([^:<>=!\[\]()%{]*):")
+"""Matches ``write-10u:`` in ``write-10u: write.max<1s``, and nothing in ``requests{name:login}.max<1s``."""
 _NAME_RE = re.compile(r"\{ *name *:(.+)\}", re.IGNORECASE)
+"""Matches ``{name:GET /config}``."""
 _METRICS_WITH_NAMES = ("requests", "failures")
 _UNIT_RE = re.compile(r"%|[^\W\d_]+")
+"""Matches ``%`` or any letters, such as ``ms``, so that an error can quote a wrong unit."""
 
 
 class ThresholdError(ValueError):
@@ -264,6 +269,11 @@ class _Parser:
         self._selected_request_name = match[1].strip()
 
     def _parse_percentile(self) -> float:
+        """Parse the number after the ``p`` of ``p(99.9)`` or ``p99.9``.
+
+        A number between 0 and 1 is refused, though it is a valid percentile. Whoever writes ``p(0.99)<5ms`` may mean
+        the p99, and the limit would then pass on the fastest 1 % of the requests.
+        """
         has_bracket = self._take("(")
         at = self._skip_spaces()
         number = self._take(_PERCENTILE_RE).replace(",", ".")

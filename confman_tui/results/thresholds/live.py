@@ -1,4 +1,9 @@
-"""Checks thresholds every second during a run. A windowed threshold fails if any full window fails."""
+"""Checks thresholds every second during a run. A windowed threshold fails if any full window fails.
+
+The session's `ThresholdMonitor` passes each second's sample to `LiveThresholds.add_sample`, ends the run if
+`take_aborting_result` returns a result, and calls `final_results` with the finished run. A *standstill* is a time in
+which our own load generator did not run; `observed` keeps it from failing a threshold.
+"""
 
 from __future__ import annotations
 
@@ -46,7 +51,7 @@ class _WindowTally(msgspec.Struct):
     worst: float | None = None
     """The value of the window that was furthest in the failing direction."""
     inconclusive: ThresholdOutcome | None = None
-    """The result of the first window that only a standstill of the load has failed."""
+    """The result of the first window that failed only because the load stood still. Such windows are in no count."""
 
     def add(self, threshold: Threshold, value: float | None, at_s: float) -> None:
         self.checked += 1
@@ -76,7 +81,7 @@ class _WindowTally(msgspec.Struct):
 class _ThresholdTracker(msgspec.Struct):
     threshold: Threshold
     requests: RequestWindow | None
-    """The statistics of the selected requests; None if the threshold is not about requests."""
+    """The statistics of the selected requests. A threshold that is not about requests has None, or ignores them."""
     latest_result: ThresholdOutcome
     windows: _WindowTally = msgspec.field(default_factory=_WindowTally)
     aborted: ThresholdOutcome | None = None
@@ -86,6 +91,11 @@ class _ThresholdTracker(msgspec.Struct):
     """The highest latency that would have failed if the requests that timed out counted."""
 
     def check_timeouts(self, observed: ObservedSeconds) -> None:
+        """Set `with_timeouts` if a latency limit would fail with the requests that timed out.
+
+        Latencies cover only successes. If 98 writes take 1 ms and 2 time out after 2 s, ``write.p(99)<50ms`` passes,
+        but with a warning.
+        """
         threshold = self.threshold
         if self.requests is None or threshold.measured_in is not Unit.MICROSECONDS:
             return
@@ -134,7 +144,8 @@ class LiveThresholds:
     ) -> tuple[ThresholdOutcome, ...]:
         """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
         durations of write downtime so far in seconds, including an ongoing one. ``lacks_writes`` means that there was
-        a time without writes, so a limit on downtime can fail now, but pass only at the end."""
+        a time without writes, so a limit on downtime can fail now, but pass only at the end. ``disturbance`` is set
+        if a standstill has disturbed this sample."""
         if sample.warmup or sample.is_before_load:
             return ()
         self._seconds += sample.load_s
@@ -144,6 +155,8 @@ class LiveThresholds:
         self._observed.add(sample, disturbance)
         for window in self._request_windows.values():
             window.add(sample)
+        # A run's last samples may be a fraction of a second, or only the wait for the last responses. Their requests
+        # join the last window, which `final_results` then checks.
         moves_windows = sample.load_s >= WINDOW_TOLERANCE_S
         is_complete = moves_windows and sample.stopped_at is None  # the last window waits for all of its requests
         if moves_windows or sample.ok or sample.failures:
@@ -177,7 +190,7 @@ class LiveThresholds:
             elif self._is_last_window_unchecked:
                 tracker.latest_result = self._check_window(tracker)
         if self._is_last_window_unchecked:
-            self.take_aborting_result()  # which ends the run's repeats and its series too
+            self.take_aborting_result()  # the run is over, but an abort also ends its repeats and its series
         self._is_last_window_unchecked = False
         finals = ((tracker.threshold, self._final_result(tracker, result)) for tracker in self._trackers)
         return tuple(final for threshold, final in finals if not (threshold.is_optional and final.lacks_writes))
@@ -194,6 +207,7 @@ class LiveThresholds:
             final = self._final_windowed_result(tracker)
         if threshold.window_s is None:
             final = self._observed.recheck(threshold, final, tracker.requests, result.elections)
+        # If the load stood still for the whole run, the lack of requests says nothing about the cluster.
         if final.failed and not result.outcome.requests and result.was_load_unobserved:
             final = as_inconclusive(final)
         if tracker.aborted is None:
@@ -255,7 +269,7 @@ class LiveThresholds:
         may_miss_downtime = threshold.definition.family is MetricFamily.WRITE_DOWNTIME and self._lacks_writes
         if may_miss_downtime and (not outages or threshold.passes(value or 0.0)):
             return threshold_result(threshold, ThresholdState.PENDING)
-        # the downtime so far does not allow for a standstill that only this sample tells of
+        # ``outages`` may still include a standstill that this sample is the first to report, so keep the last result.
         if threshold.definition.family is MetricFamily.WRITE_DOWNTIME and (sample.standstills or sample.lacks_worker):
             return tracker.latest_result
         if value is None or not self._is_result_meaningful_yet(threshold, value):
@@ -263,6 +277,12 @@ class LiveThresholds:
         return self._observed.recheck(threshold, check_value(threshold, value), tracker.requests, elections)
 
     def _is_result_meaningful_yet(self, threshold: Threshold, value: float) -> bool:
+        """Return whether a whole-run threshold can pass or fail on its value so far; if not, it stays pending.
+
+        A failure can abort the run, so it must not come from the run being young. After 2 writes, ``write.count>=3``
+        is pending, but ``write.count<2`` has failed for good. A percentile, mean or rate of requests can move either
+        way, and counts after `SETTLING_TIME_S`.
+        """
         if threshold.aggregation in _MONOTONIC_AGGREGATIONS:
             may_pass_later = threshold.operator in (">", ">=", "!=")
             may_pass_later = may_pass_later or (threshold.operator == "==" and value < threshold.limit)
@@ -270,7 +290,7 @@ class LiveThresholds:
         if threshold.definition.family not in (MetricFamily.LATENCY, MetricFamily.FAILURES):
             return True
         if threshold.aggregation == "min":
-            # it can only decrease
+            # A minimum only falls, so a failed ``>`` is final, while a failed ``<`` may still pass.
             return threshold.passes(value) or threshold.operator in (">", ">=")
         return self._seconds >= SETTLING_TIME_S - 0.05  # a sample may be slightly shorter than a second
 

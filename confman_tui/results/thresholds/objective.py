@@ -2,7 +2,7 @@
 
 A capacity search runs short *trials* at different rates. Its *objective* is the thresholds that a trial must pass. A
 trial that fails them counts against the cluster (`TrialOutcome.OVERLOADED`) only if the load generator can't be the
-cause (`TrialOutcome.GENERATOR`). One that was disturbed says nothing either way (`TrialOutcome.VOID`).
+cause (`TrialOutcome.GENERATOR`). A trial that was disturbed says nothing either way (`TrialOutcome.VOID`).
 """
 
 from __future__ import annotations
@@ -44,8 +44,18 @@ class CapacityObjective(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, thresholds: Iterable[Threshold], scenario: Scenario, step_s: float) -> CapacityObjective:
-        """Build the objective from the scenario's thresholds, with defaults for latency and failures. Raises UsageError
-        if a threshold's sliding window applies to throughput or is longer than a trial (``step_s`` seconds)."""
+        """Build the objective from the user's thresholds that apply to the scenario.
+
+        - A threshold on throughput, such as ``write.rps>1000``, is set aside for the end of the search. Each trial at
+          a lower rate would fail it.
+        - Any latency threshold replaces the default for latency.
+        - The default for failures is replaced only by a threshold that covers all of the scenario's operations. In
+          ``mixed-10u``, ``read.failures.rate<1%`` alone would let a rate pass at which every write fails.
+        - An election always ends a trial.
+
+        Raises UsageError if a threshold's sliding window applies to throughput or is longer than a trial (``step_s``
+        seconds).
+        """
         given = []
         for threshold in thresholds:
             if applies_to_trials(threshold, scenario):
@@ -75,7 +85,18 @@ class CapacityObjective(msgspec.Struct, frozen=True):
 
     def classify_trial(self, result: ScenarioResult, step_s: float, idle_s: float, *, new_term: bool = False) -> Trial:
         """Classify a run of ``step_s`` planned seconds. ``idle_s`` is the median latency without queueing; ``new_term``
-        means that the term rose, even if no election has been measured yet."""
+        means that the term rose, even if no election has been measured yet.
+
+        The thresholds decide only if none of these happened, and the first that did gives the outcome:
+
+        - A fault was injected, or the rate was changed. The trial is void, even with an election: if the user kills
+          the leader at 400 writes/s, that rate has not caused the election.
+        - The load stood still although the generator was not busy, as after ^Z. The trial is void.
+        - There was an election. The load is taken as its cause, and the search stays below this rate. A stall after
+          which the same leader continued is no election.
+        - The run was cut short, or did not make its load (a worker died, for example). The trial is void, unless a
+          threshold with ``abort`` ended it: that is an ordinary failure.
+        """
         rate = round(result.rate or 0)
         if result.faults or result.rate_changes:
             return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
@@ -88,6 +109,7 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         return with_machine_of(result, self._classify_valid_trial(result, rate, step_s, idle_s))
 
     def _classify_valid_trial(self, result: ScenarioResult, rate: int, step_s: float, idle_s: float) -> Trial:
+        """Classify an undisturbed trial as sustained, or else decide whether the cluster or our side was the limit."""
         # Here the load stood still because the generator was busy, which would happen again if the trial were repeated.
         if result.load_standstills:
             return Trial(rate, TrialOutcome.GENERATOR)
@@ -103,7 +125,9 @@ class CapacityObjective(msgspec.Struct, frozen=True):
             return Trial(rate, TrialOutcome.SUSTAINED)
 
         # The rate was not sustained. Blame the cluster only if nothing on our side explains that.
-        busy_connections = rate * idle_s  # Little's law
+        # By Little's law, 88 writes/s of 30 ms each keep 2.6 connections busy, so 2 users can't send them. But more
+        # users don't help if even the idle cluster is slower than the latency limit.
+        busy_connections = rate * idle_s
         if busy_connections > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_limit_s:
             advice = f"{result.users} connections were too few: try more --users"
             return Trial(rate, TrialOutcome.GENERATOR, advice, Bottleneck.GENERATOR)
@@ -112,7 +136,11 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         return Trial(rate, TrialOutcome.OVERLOADED, failure_texts[0] if failure_texts else "requests piled up")
 
     def _event_loop_lag_explains_latency(self, result: ScenarioResult) -> bool:
-        """Return whether only latencies failed, and would have passed without the generator's own worst delay."""
+        """Return whether only latencies failed, and would have passed without the generator's own worst delay.
+
+        With a limit of 50 ms, an event-loop lag of 30 ms explains a p99 of 70 ms, but not one of 90 ms. A lag below
+        half the limit is never taken as the cause.
+        """
         lag_ms = result.generator.gauges.get("hub_lag_ms") if result.generator is not None else None
         if lag_ms is None or lag_ms.max / 1000 < self.latency_limit_s / 2:
             return False
@@ -167,7 +195,8 @@ def _generator_was_busy(result: ScenarioResult) -> bool:
 
 
 def with_machine_of(result: ScenarioResult, trial: Trial) -> Trial:
-    """Return the trial with what its run measured of this machine: the bottleneck, and whether it was busy."""
+    """Return the trial with two facts added: what limited the generator, if that was the limit, and whether other
+    programs took CPU that the generator or local nodes needed."""
     if trial.outcome is TrialOutcome.GENERATOR and not trial.bottleneck:
         bottleneck, remedy = _bottleneck_and_remedy(result)
         trial = replace(trial, reason=f"{bottleneck.label}: try {remedy}", bottleneck=bottleneck)

@@ -1,5 +1,8 @@
-"""Checks a failed threshold again, without the seconds that a standstill of the load has disturbed. If it fails there
-too, it stays failed; otherwise it is inconclusive.
+"""Keeps a standstill of our own load generator from failing a threshold.
+
+The load stands still after ^Z, or while the machine sleeps. The seconds in which that shows are *disturbed*
+(`confman_tui.results.standstills` finds them), and the others are *observed*. `LiveThresholds` has each failed
+threshold checked again on the observed seconds. If it fails there too, it stays failed; otherwise it is inconclusive.
 
 Example: a store takes 100 ms for each write, and the program is suspended for 6 s. The slowest write then seems to have
 taken 6.1 s. ``write.max<1s`` is inconclusive, and ``write.max<50ms`` fails at 100 ms.
@@ -26,7 +29,7 @@ from confman_tui.results.thresholds.request_window import RequestWindow
 LOAD_STOOD_STILL = "our load generator stood still"
 _WHILE_OBSERVED = "in the time that was observed"
 _SAME_VALUE = 0.002
-"""The live values and those of the result are rounded differently."""
+"""Values within this relative difference count as equal. Live values and the result's round differently."""
 _STEPS_TIMED_BY_WRITES = ("first_write_s", "recover90_s")
 
 
@@ -36,7 +39,8 @@ class ObservedSeconds:
     def __init__(self, windows: Iterable[RequestWindow]) -> None:
         self._windows = tuple(windows)
         self._observed_windows: dict[RequestWindow, RequestWindow] = {}
-        """A twin of each window, from the first disturbed second on. An ordinary run does not pay for them."""
+        """A copy of each window that leaves out what was disturbed. The copies are made at the first disturbed second,
+        so they cost an ordinary run nothing."""
         self._standstills: list[Period] = []
         self._was_disturbed = False
         self._client_stall_s = 0.0
@@ -44,7 +48,7 @@ class ObservedSeconds:
         self._not_started = 0
 
     def add(self, sample: SecondSample, disturbance: StandstillEffect | None) -> None:
-        """Add the next measured second, before the windows get it."""
+        """Add the next measured second. Call this before adding it to the original windows, which may be copied."""
         if disturbance is None:
             self._client_stall_s = max(self._client_stall_s, sample.client_stall_s or 0.0)
             self._send_delay_s = max(self._send_delay_s, sample.schedule_lag_s)
@@ -69,7 +73,12 @@ class ObservedSeconds:
         window: RequestWindow | None,
         elections: Sequence[Election],
     ) -> ThresholdOutcome:
-        """``window`` has the threshold's requests, if it is about any."""
+        """Return the result ``checked``, or what the observed seconds make of it if it is a failure.
+
+        ``window`` has the threshold's requests, if it is about any. Only the metrics that a standstill distorts are
+        checked again: those of requests, client stall, the open loop's schedule, and the steps of an election that are
+        timed by writes. A lost write, for example, fails its threshold whether or not the load stood still.
+        """
         if not (checked.failed and self._was_disturbed):
             return checked
         if window is not None and threshold.definition.supports_windows:
@@ -94,6 +103,14 @@ class ObservedSeconds:
 
 
 def _recheck_requests(threshold: Threshold, checked: ThresholdOutcome, observed: RequestWindow) -> ThresholdOutcome:
+    """Recheck a failed threshold on requests against ``observed``, its window without the disturbed seconds.
+
+    - The threshold had no data (unknown). That counts against the cluster only if at least a second was observed.
+    - A latency or a measure of failures is computed again, without what the standstill explains.
+    - A throughput is known only as a range, since the standstill cut off the requests in flight. With 200 successes in
+      2 observed seconds and 9 requests in flight, the range is 100 to 105 a second: ``write.rps>103`` is inconclusive,
+      and ``write.rps>110`` fails at 100. For a count of successes, the range is extended over the whole window.
+    """
     if not observed.disturbed_samples:
         return checked
     if checked.state is ThresholdState.UNKNOWN:
@@ -111,6 +128,7 @@ def _recheck_requests(threshold: Threshold, checked: ThresholdOutcome, observed:
 
 
 def _with_observed_value(threshold: Threshold, checked: ThresholdOutcome, value: float | None) -> ThresholdOutcome:
+    """Return the failure with the observed ``value``; inconclusive if that value passes or does not exist."""
     if value is None or threshold.passes(value):
         return as_inconclusive(checked)
     if isclose(value, checked.value or 0.0, rel_tol=_SAME_VALUE):

@@ -1,4 +1,8 @@
-"""The statistics of a run's latest requests, or of all so far, on which thresholds are checked during the run."""
+"""The statistics of a run's latest requests, or of all so far, on which thresholds are checked during the run.
+
+`live` adds each second's sample to its windows. Once our load generator has stood still, `observed` keeps copies of
+them, and tells the copies which samples the standstill has *disturbed*.
+"""
 
 from __future__ import annotations
 
@@ -31,13 +35,13 @@ class _Second(NamedTuple):
 
     start: float
     own: OperationSample
-    """Without the requests of the warm-up."""
+    """The requests that ended in the sample, without those that the warm-up sent."""
     served: int
     """All successes that ended while the load went on."""
     disturbed_s: float | None = None
     """The sample's length, if it is left out because of a standstill of the load."""
     cut_off: int = 0
-    """The requests of the sample before that such a sample has ended."""
+    """In a disturbed sample that follows an undisturbed one: how many requests were in flight when it began."""
 
 
 class RequestWindow:
@@ -82,14 +86,15 @@ class RequestWindow:
         return self.seconds - self._disturbed_s
 
     def observed_rps_range(self) -> tuple[float, float] | None:
-        """Return the throughput of the undisturbed samples, without and with the requests that were under way at their
-        ends. Return None if they are too short."""
+        """Return the lowest and the highest throughput that the undisturbed samples allow; None if they are too short.
+        The highest also counts the requests that were in flight when a disturbance began, and one more."""
         if self.observed_s < MIN_RATE_SAMPLE_S:
             return None
         return self._served / self.observed_s, (self._served + self._cut_off + 1) / self.observed_s
 
     def add(self, sample: SecondSample, disturbance: StandstillEffect | None = None) -> None:
-        """Of a sample with a ``disturbance``, only the successes' number and the unexplained failures count."""
+        """Add the next sample. With a ``disturbance``, its latencies and throughput are left out: only the number of
+        its successes counts, and the failures that the standstill does not explain."""
         ended = self._selected(sample)
         own = ended if sample.without_warmup is None else self._selected(sample.without_warmup)
         if disturbance is None:

@@ -47,7 +47,19 @@ def validate_thresholds(resolved: ResolvedSettings) -> None:
 
 
 def _why_refused(threshold: Threshold, settings: Settings, *, is_from_flag: bool) -> str:
-    """Return why a well-formed threshold is refused; empty if it is not."""
+    """Return why a well-formed threshold is refused; empty if it is not.
+
+    A threshold that contradicts its own scenario, such as ``read-1u: write.p(99)<50ms``, is refused wherever it was
+    set. Only ``watch``, which runs no scenario, does not look at that.
+
+    Other thresholds are valid, but of no use to this command. The settings file and the environment serve all commands,
+    so there they are no error. As a flag they are refused, since the user would take them as checked:
+
+    - ``watch`` sends no load, so it can't check ``write.p(99)<50ms``.
+    - A capacity search has no results for ``elections.serving.max<2s``. If its scenario only reads, it measures no
+      downtime without a probe.
+    - ``write-1u: write.p(99)<50ms`` is never checked in a headless run of ``read-1u``.
+    """
     if settings.traits.only_monitors:
         if is_from_flag and not _can_check_without_load(threshold):
             return f"'{threshold}' can't be checked by watching; elections.count, .detect, .serving can"
@@ -127,7 +139,8 @@ def thresholds_for_run(
 
 
 def thresholds_for_search(settings: Settings, scenario: Scenario) -> list[Threshold]:
-    """Leave out the limits on downtime that the scenario can't measure, since each trial would be inconclusive."""
+    """Return the thresholds for a capacity search. Limits on downtime that the scenario can't measure are left out,
+    since they would make each trial inconclusive."""
     configured = configured_thresholds(settings)
     return [limit for limit in configured if not _lacks_writes_for(limit, scenario.workload, settings.probe_s)]
 

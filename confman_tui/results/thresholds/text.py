@@ -24,6 +24,7 @@ STATE_LABELS = {
 }
 _MAX_SIGNIFICANT_DIGITS = 9
 _OPERATOR_AND_LIMIT = re.compile(r" *[<>=!]+[^<>=!]*$")
+"""Matches ``<=50ms abort`` in ``write.p(99)<=50ms abort``."""
 
 
 def format_threshold_value(value: float, unit: Unit, limit: float | None = None) -> str:
@@ -47,7 +48,7 @@ def _divisor_and_suffix(value: float, unit: Unit) -> tuple[float, str]:
         return 1.0, ""
     if unit is Unit.PER_SECOND:
         return 1.0, "/s"
-    # The value is a time, in microseconds or in seconds. These are in the same unit.
+    # The value is a time, in microseconds or in seconds. The next three lengths are in the value's unit.
     microsecond = 1.0 if unit is Unit.MICROSECONDS else 1e-6
     millisecond = 1e3 * microsecond
     second = 1e6 * microsecond
