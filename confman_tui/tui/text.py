@@ -24,7 +24,7 @@ BORDER_LABEL_MARGIN = 6
 """The cells of a border that its label can't use."""
 T = TypeVar("T")
 
-_LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")
+_LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!%|(?:s|ms|KB|MB)\b)")
 """Where a line may be broken: neither between ``term`` and its number nor between a number and its unit.
 It splits ``in term 3 after 1.2 s`` into ``in``, ``term 3``, ``after`` and ``1.2 s``."""
 

@@ -55,6 +55,7 @@ def test_fit_never_exceeds_and_cuts_between_words(text, width):
 def test_a_number_stays_with_its_word():
     assert wrap("all agree on :21758, term 1", 26, 2) == ["all agree on :21758,", "term 1"]
     assert wrap("writes resumed after 1.62 s of downtime", 24, 2) == ["writes resumed after", "1.62 s of downtime"]
+    assert wrap("cpu is 95 % now", 9, 2) == ["cpu is", "95 % now"]
 
 
 @given(st.text(max_size=200).map(clean), st.integers(2, 40), st.integers(1, 5))
