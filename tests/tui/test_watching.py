@@ -1,6 +1,7 @@
 """The screen of ``confman-tui watch``: who leads comes first, and no key changes anything."""
 
 import time
+from dataclasses import replace
 
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import ClusterChanged, FactObserved
@@ -36,6 +37,18 @@ async def test_nobody_is_electing_before_a_follower_has_noticed(tmp_path):
             await board.drawn()
             assert "NO LEADER" in board.lines()[1]
             assert ("electing" in board.lines()[1]) == is_electing
+
+
+async def test_a_leader_whose_polls_only_time_out_is_not_called_lost(tmp_path):
+    async with open_screen(tmp_path, read_only=True) as board:
+        late = board.clock.now
+        node_state = screen_story.NodeState
+        states = {0: node_state.SILENT, 1: node_state.FOLLOWER_OF_DEAD, 2: node_state.FOLLOWER_OF_DEAD}
+        view = screen_story.view(late, leader=None, since=late, states=states)
+        await board.emit(ClusterChanged(replace(view, silent_leader=NODES[0]), 0.0))
+        await board.drawn()
+        assert "NO LEADER" not in board.lines()[1]
+        assert "no status from leader :6100" in board.lines()[1]
 
 
 async def test_back_goes_to_the_chosen_event_of_another_day(tmp_path):

@@ -134,9 +134,13 @@ def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Par
     """Return the leader's badge for read-only monitoring, where it takes the place of `writes_badge`.
 
     Not seeing a leader does not prove that there is none. So the alarm "NO LEADER" comes after the cases in which the
-    cluster may be fine: a majority throttles or denies the polls, all nodes refuse connections (a tunnel may have
-    closed), the polls fail and no member confirms the loss, or the leader may be a member that is not among
-    ``--nodes``.
+    cluster may be fine:
+
+    - A majority throttles or denies the polls.
+    - All nodes refuse connections, as when a tunnel has closed, or no member responds.
+    - The leader is silent: under heavy load, a poll of n1 may time out although n1 still leads. That doubt does not
+      apply if this program has itself ended or paused every node.
+    - The leader may be a member that is not among ``--nodes``.
     """
     view = summary.view
     state = frame.state
@@ -148,6 +152,9 @@ def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Par
         return _badge(f"▲ {NO_NODE_RESPONDS}", theme.warn, theme)
     if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
         return _badge(f"▲ leader unknown: {_why_nothing_is_known(view)}", theme.warn, theme, short="▲ leader unknown")
+    if view.silent_leader is not None and not view.is_powered_off:
+        name = state.names(view.silent_leader)
+        return _badge(f"▲ no status from leader {name}", theme.warn, theme, short="▲ leader unknown")
     if unlisted := _why_leader_is_unknown(view, state):
         return _badge(f"▲ {unlisted}", theme.warn, theme, short="▲ leader not listed")
     if view.leader is None:
@@ -178,10 +185,7 @@ def _leader_part(text: str, style: str, *, short: str = "") -> Part:
 def leader_status(state: UiState, theme: ThemeStyles) -> Part:
     """Return who leads, or why no leader is known. It is shown beside `writes_badge`.
 
-    As in `leader_badge`, "no leader" comes after the cases in which there may be a leader that we can't see. One more
-    such case is the silent leader. Under heavy load, a poll of n1 may time out although n1 still leads. Until more than
-    its failed polls shows the loss, the text is "no status from leader n1". That doubt does not apply if this program
-    has itself ended or paused every node.
+    "no leader" comes after the cases in which there may be a leader that we can't see. `leader_badge` lists them.
     """
     view = state.view
     if view is None:
