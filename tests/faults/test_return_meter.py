@@ -4,12 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
+from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, READS_LIMIT_S, STEPS_LIMIT_S, RecoveryTimer
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.vitals import Vitals
@@ -112,6 +113,22 @@ def test_caught_up_follows_the_applied_index(leaders_index, reads):
 
 
 def test_a_poll_sent_before_the_end_of_the_fault_only_shows_that_the_node_answers():
+    story = Story()
+    story.resume()
+    story.poll(A, AT - 0.3, "follower", B, 2, took=0.305)
+    view = story.machine.view(AT + 0.005)
+    assert why_behind(view, view.node(A)) == "", "only the time at which it was sent speaks against this poll"
+    story.run(AT + 3.0)
+    so_far = story.meter.partial_recovery(Fault(FaultKind.RESUME, A, AT))
+    assert so_far is not None
+    assert so_far.answers_s == pytest.approx(0.005)
+    assert so_far.follows_s is None
+    story.poll(A, AT + 3.0, "follower", B, 2)
+    story.run(AT + 3.0 + READS_LIMIT_S + 0.5)
+    assert story.returned[0].follows_s == pytest.approx(3.0 + FAST)
+
+
+def test_an_old_leader_catches_up_only_when_it_follows_and_serves_the_newest_value():
     story = Story()
     story.resume()
     story.poll(A, AT - 0.3, "leader", A, 1, took=0.305)
