@@ -1,4 +1,10 @@
-"""Injects faults on nodes that we did not start: by the user's commands, or by signals to local processes."""
+"""Injects faults on nodes that we did not start: by the user's commands, or by signals to local processes.
+
+Such nodes outlive this program, so a fault must not be left behind. The *guard* process (`confman_tui.faults.guard`)
+runs all commands, and is told how to undo each *lasting* fault: a pause, a cut link, or a kill whose restart is
+planned. To start a node *as it ran* is to use the command line, folder and environment of its killed process. A
+*permit* (`DrillPermit`) lists the processes that the user has allowed a drill to signal.
+"""
 
 from __future__ import annotations
 
@@ -258,7 +264,16 @@ class ExternalNodes:
         return self._run_command(FaultKind.HEAL, node)
 
     def restart(self, node: str) -> FaultCommand:
-        """Start the node again; it outlives this program."""
+        """Start the node again; it outlives this program.
+
+        - A drill with a permit has ended the node, and there is no restart command: the guard starts it as it ran.
+        - In the dashboard, there is neither a permit nor a restart command: this program starts it as it ran.
+        - Otherwise the guard runs the user's restart command.
+
+        After a signal, or if the command names no node, the node's port must be free: a supervisor may have started the
+        node already. The exception is a node that the guard has restarted at its deadline. The guard does not run the
+        command again then, and only reports how it went.
+        """
         permitted = self._permitted_restarts.pop(node, None)
         if permitted is not None and permitted.start is not None:
             return self._have_guard_start(node, permitted)
@@ -277,7 +292,8 @@ class ExternalNodes:
         return command
 
     def _have_guard_start(self, node: str, undo: Undo) -> FaultCommand:
-        """The guard would start the node at its deadline or at exit too. If only it does, the node starts once."""
+        """Have the guard start the node as it ran. The guard would also do so at its deadline or at exit, so leaving
+        every start to the guard ensures that the node is started only once."""
         task = Task(node, undo=undo, ends_fault=FaultKind.KILL, is_undo=True, starts_as_it_ran=True)
         done = self.guard.submit(task)
         return self.restarter.start(node, lambda: StartOutcome(done.result().pid, done.result().problem))
@@ -394,7 +410,14 @@ class ExternalNodes:
         )
 
     def _task(self, kind: FaultKind, node: str, process: ListeningProcess | None = None) -> Task:
-        """Return the guard's task for a fault or an undo: its command, unless ``process`` is signalled instead."""
+        """Return the guard's task for a fault or an undo: its command, unless ``process`` is signalled instead.
+
+        The task of a lasting fault also says how and when to undo it. A pause or a cut link is always undone, at exit
+        at the latest. A kill or stop is undone only if it has a time limit and there is a way to restart the node.
+
+        The first deadline includes a margin, since the limit counts from an effect that nobody has seen yet: 10 s for a
+        kill become 15 s. `move_deadline` sets the exact time later.
+        """
         task = Task(node)
         if process is None:
             log_path = self._restart_log(node) if kind is FaultKind.RESTART else ""

@@ -1,5 +1,9 @@
 """The guard process: runs the commands that inject faults, and undoes each fault at its deadline or when the program
-ends (see `confman_tui.faults.guard`). It must outlive the program, so it ignores terminal and user signals."""
+ends (see `confman_tui.faults.guard`). It must outlive the program, so it ignores terminal and user signals.
+
+A *lasting* fault is one that the guard has to undo: a pause, an isolation, or a kill whose restart is planned. To start
+a node *as it ran* is to use the command line, folder and environment of its killed process.
+"""
 
 from __future__ import annotations
 
@@ -75,6 +79,13 @@ class _NodeGuard:
         self.executor.submit(run)
 
     def run_task(self, task: Task) -> None:
+        """Carry out one of the program's tasks, and report its outcome. Two kinds of task are not run:
+
+        - The command of a lasting fault that is still queued when the program has ended. A task without a command is
+          still registered, because the program sends that signal itself, and may have done so.
+        - An undo that the guard has run at its deadline. If the program hangs, the guard restarts n1; when the program
+          then asks for that restart, it gets the stored outcome, and n1 is not started twice.
+        """
         if task.lasting_fault is not None and self._ending.is_set() and task.argv:
             return
         own_undo = None if task.ends_fault is None else self._own_undos.pop(task.ends_fault, None)
@@ -83,7 +94,7 @@ class _NodeGuard:
         elif task.starts_as_it_ran:
             self._faults.pop(FaultKind.KILL, None)
             self._report(self._undo_with_outcome(task))
-        elif task.log_path:
+        elif task.log_path:  # a restart command
             self._faults.pop(FaultKind.KILL, None)
             self._restart(task.node, task, lambda problem: self._report_done(task, problem))
         else:
@@ -206,7 +217,14 @@ class _NodeGuard:
         return outcome
 
     def _undo(self, task: Task) -> str:
-        """Undo the fault of ``task``, and return an error text; empty on success. A restart gets only one attempt."""
+        """Undo the fault of ``task``, and return an error text; empty on success.
+
+        - A killed node is started as it ran, or by the restart command. Either gets only one attempt. The command may
+          be the server itself and never return, so one that still runs after `COMMAND_TIMEOUT_AT_EXIT_S` counts as a
+          success.
+        - A process that was paused by a signal gets SIGCONT, unless it has ended.
+        - A resume or heal command gets `UNDO_ATTEMPTS_AT_EXIT` attempts, at a deadline too.
+        """
         undo = task.undo
         if undo.start is not None:
             problem = self._start_as_it_ran(task.node, undo).problem
@@ -214,6 +232,7 @@ class _NodeGuard:
         if undo.log_path:
             problems: list[str] = []
             self._restart(task.node, undo, problems.append).join(COMMAND_TIMEOUT_AT_EXIT_S)
+            # A command that names no node runs for one node at a time. At exit, this node's turn may never come.
             if self._ending.is_set() and task.node in self._shared_restart.waiting:
                 return "was not run, since it has just been run for another node"
             return "".join(problems)

@@ -1,4 +1,10 @@
-"""Decides which faults are allowed and which need a confirmation, and applies them."""
+"""Decides which faults are allowed and which need a confirmation, and applies them.
+
+Key presses, schedules and drills all go through `FaultInjector`. The dashboard first calls `preview`, shows the plan,
+and calls `inject` once the user agrees. A *local* cluster is one that this program has started (``--demo`` or
+``--launch``). Faults on any other cluster go through the *guard*, a process that undoes them if this program does not
+(`confman_tui.faults.guard`).
+"""
 
 from __future__ import annotations
 
@@ -102,8 +108,15 @@ class FaultInjector:
     def preview(
         self, kind: FaultKind, node: str, peer: str = "", *, by_key: bool = False, is_round: bool = False
     ) -> FaultPlan:
-        """``by_key``: the user asks for just this one in the dashboard, and will confirm it if the plan says so.
-        ``is_round``: it is a drill's, which waits instead of costing the quorum."""
+        """Return what to show the user before a fault or an undo. Raises FaultRefusedError if it is not possible.
+
+        A fault needs no confirmation only if it hits a local cluster, runs no command and keeps the quorum. Killing one
+        of three demo nodes needs none; killing a second one does. A risk to the quorum is only a warning here, so that
+        the user can accept it.
+
+        ``by_key``: the user asks for this single fault in the dashboard, and will confirm it if the plan says so.
+        ``is_round``: the fault is a drill's round, which waits instead of costing the quorum.
+        """
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer, by_key=by_key)
@@ -126,7 +139,7 @@ class FaultInjector:
             return FaultPlan(node, kind, confirm, " ".join(warnings), bool(risk), lines)
 
     def check_key_fault(self, kind: FaultKind, node: str) -> None:
-        """Raise FaultRefusedError if the node's state would refuse this fault to a key."""
+        """Raise FaultRefusedError if a key press could not inject this fault in the node's present state."""
         with self._lock:
             self._check(kind, node, "", by_key=True)
 
@@ -134,7 +147,8 @@ class FaultInjector:
         return self.external_nodes is not None and self.external_nodes.is_restart_permitted(node)
 
     def nodes_without_command(self, kind: FaultKind) -> ExternalNodes | None:
-        """Return the user's nodes if the dashboard does this to their processes itself."""
+        """Return the user's nodes if the dashboard signals or starts their processes itself for this ``kind``, because
+        the user has given no command for it. Return None otherwise."""
         methods = self.fault_methods
         return self.external_nodes if methods.asks_user and kind not in methods.commands else None
 
@@ -168,7 +182,8 @@ class FaultInjector:
         return why or external.restarter.why_never(fault.node)
 
     def _describe_undo(self, undo: FaultKind, node: str, peer: str, signalled: ExternalNodes | None) -> tuple[str, str]:
-        """Return (the undo's confirmation line, a warning or ""). ``signalled`` has shown the process for a key."""
+        """Return (the undo's confirmation line, a warning or ""). ``signalled`` is set if a key press is to signal the
+        node's process, which may then be started again without a restart command."""
         line = self.confirmation_line(undo, node, peer=peer)
         why = self.fault_methods.why_unsupported(undo) if undo is FaultKind.RESTART else ""
         if not why:
@@ -264,15 +279,22 @@ class FaultInjector:
         by_key: bool = False,
         permit: DrillPermit | None = None,
     ) -> Fault:
-        """Inject a fault or an undo. ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction
-        (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum, and
-        ``by_key`` only if the user has accepted the `preview` for a key. A fault with a ``permit`` needs a
-        ``time_limit``, since the guard undoes only such a kill."""
+        """Inject a fault or an undo, record it in `log`, and return it. Raises FaultRefusedError.
+
+        ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction (None: the default). Pass
+        ``keep_quorum=False`` only if the user chose to lose the quorum, and ``by_key`` only if the user has accepted
+        the `preview` for a key. A fault with a ``permit`` needs a ``time_limit``, since the guard undoes a kill only if
+        it has one.
+
+        In the dashboard, the user's confirmation can replace ``--allow-faults``. It may be for this fault (``by_key``),
+        for a whole drill (``permit``), or for the drill that killed the node which is now to be restarted.
+        """
         if permit is not None and not permit.allows(kind, node):
             raise FaultRefusedError(f"{self.short_name(node)} was not among the nodes that you allowed to {kind}")
         is_confirmed = by_key or permit is not None or (kind is FaultKind.RESTART and self.is_restart_permitted(node))
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
+            # Only a drill or a schedule on a local cluster may take the last live node.
             may_take_last = self.fault_methods.is_local_cluster and by != BY_USER and not keep_quorum
             self._check(kind, node, peer, may_take_last=may_take_last, by_key=is_confirmed)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
@@ -282,6 +304,7 @@ class FaultInjector:
             try:
                 request = self._apply(kind, node, by, amount, peer)
             except FaultRefusedError as error:
+                # A refused fault has changed nothing. A refused undo is recorded: its node is still affected.
                 if kind not in UNDONE_BY:
                     self.log.record(Fault(kind, node, self.clock(), by), str(error))
                 raise

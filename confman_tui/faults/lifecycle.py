@@ -3,6 +3,9 @@
 requested -> command finished -> effect observed -> undo requested -> recovery observed
 
 The effect may come before the command finishes, or never. A supervisor may bring the node back before the undo.
+
+`FaultLog` keeps one `FaultCycle` for each fault, and passes it each new view. The *guard* is the separate process that
+undoes a fault on the user's nodes if this program does not (`confman_tui.faults.guard`).
 """
 
 from __future__ import annotations
@@ -246,7 +249,14 @@ class FaultCycle:
             self.overdue_reason = "it crashed"
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
-        """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind."""
+        """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind.
+
+        One view may complete several stages, so they are checked in order. A fault without an effect gets no further
+        than that stage: the node has nothing to recover from.
+
+        A fault ends with our undo, or when the node returns early. For example, n3 is killed, and systemd starts it
+        again before we do. Its first response ends the fault, and the wait for its recovery begins there.
+        """
         command = self.fault.command
         node = view.node(self.node)
         if self.finished_at is None and command is not None and command.returned is not None:
@@ -264,6 +274,8 @@ class FaultCycle:
             self._was_refused |= node.state is NodeState.REFUSED
         elif self._down_at is not None:
             self._down_at = None
+            # A response shows that a restart or a resume has worked, but not a heal: a node that is cut off from its
+            # peers responds too.
             back = not self.fault.kind.affects_links
         if self.ended_at is None and self._responds_again(view):
             self.returned_early_at = self._recovery_wait_started_at = view.at
@@ -279,7 +291,11 @@ class FaultCycle:
         return self.open or (bool(self.no_effect_reason) and late and succeeded)
 
     def _observe_process_state(self, view: ClusterView) -> Iterator[FaultTransition]:
-        """A process that is neither stopped nor responds gets more time: it stops only when its disk I/O has ended."""
+        """Decide whether a SIGSTOP has paused the process, once `_STAYS_STOPPED_S` have passed.
+
+        A process that is neither stopped nor responds gets up to `EFFECT_WITHIN_S` more: it stops only when its disk
+        I/O has ended.
+        """
         due_at = self.fault.at + _STAYS_STOPPED_S
         has_responded = (view.node(self.node).last_answer or 0.0) > due_at
         if view.at >= due_at and (self.is_process_stopped or has_responded or view.at > due_at + EFFECT_WITHIN_S):
@@ -320,6 +336,16 @@ class FaultCycle:
             yield self._mark_no_effect()
 
     def _effect_visible_since(self, view: ClusterView) -> float | None:
+        """Return since when the polls show the fault's effect; None if they don't show it.
+
+        - The node's polls fail. A refused connection counts at once. Silence counts after `FAULT_SILENCE_S`, or once
+          another node has taken over its leadership: a node that is silent for 0.4 s may only be busy.
+        - The node responds. Then only a link fault can show: the node was replaced as the leader, or is out of the
+          cluster (`_is_seen_behind`). A partition may show at its other end instead: if the leader n1 is cut from n3,
+          it is n3 that loses its leader.
+
+        While there is no leader, every node looks behind. That shows a cut only if the faulted node was the leader.
+        """
         node = view.node(self.node)
         replaced = self.was_leader and view.leader not in (None, self.node)
         if node.state in NO_RESPONSE_STATES:
@@ -378,6 +404,15 @@ class FaultCycle:
         return "not seen to recover" if unseen else ""
 
     def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
+        """Record the node's recovery after the fault has ended, or yield OVERDUE once it takes too long.
+
+        The node must catch up and then, if it was a voter, have its vote again. Each stage gets
+        `FaultTimeLimits.recovery_s`. With 30 s, a node that is restarted at 102 s and catches up at 120 s without a
+        vote is overdue at 150 s. An overdue node can still recover; `late_reason` then keeps why it was late.
+
+        The time starts anew for as long as another of our faults blocks the recovery. After a failed undo, the limit is
+        at most `EFFECT_WITHIN_S`.
+        """
         self.unrecovered_reason = self._why_not_caught_up(view, ended_at, lagging)
         if not self.unrecovered_reason:
             if self.caught_up_at is None:

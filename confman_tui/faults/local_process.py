@@ -106,8 +106,12 @@ def _owners_of(node: str, sockets: Sequence[tuple[str, int, int | None]]) -> lis
 
 
 def find_listener(node: str, nodes: Sequence[str] = ()) -> ListeningProcess:
-    """Return this user's process that listens on the node's loopback port. Raises FaultRefusedError if there is not
-    exactly one, if it is this program or one of its ancestors, or if it also listens for another of the ``nodes``."""
+    """Return this user's process that listens on the node's loopback port.
+
+    The process is about to get a signal, so any doubt raises FaultRefusedError: there is not exactly one such process,
+    it is this program or one of its ancestors, or it also listens for another of the ``nodes``. For example, one ssh
+    process that forwards the ports of all three nodes is not a node.
+    """
     port = port_of(node)
     if not is_loopback(node):
         raise FaultRefusedError(f"{node} is not on this machine's loopback, and faults stay on this machine")
@@ -119,6 +123,8 @@ def find_listener(node: str, nodes: Sequence[str] = ()) -> ListeningProcess:
         ) from error
     owners = _owners_of(node, sockets)
     is_listed = any(listed_port == port for _, listed_port, _ in sockets)
+    # The OS hides another user's process in two ways: it lists the socket without a pid or, as macOS does, not at all.
+    # In the second case, only a connection shows that something listens.
     if None in owners or (not is_listed and accepts_connections(node)):
         raise FaultRefusedError(f"the process that listens on port {port} belongs to another user")
     pids = {pid for pid in owners if pid is not None}

@@ -1,4 +1,12 @@
-"""Times a node's recovery from a fault, and measures its impact on the cluster. No I/O."""
+"""Times a node's recovery from a fault, and measures its impact on the cluster. No I/O.
+
+A recovery begins when a node is restarted, resumed or healed. Its *steps* are: the node responds, follows the leader,
+and has caught up. Its *impact* is what the node's return does to the clients: a dip in the write throughput, failed
+writes, or an election. The session passes faults, polls, operations and elections to `RecoveryTimer`, and collects the
+results with `tick`.
+
+A read is *fresh* if it returns a value at least as new as the latest write that was acknowledged before it was sent.
+"""
 
 from __future__ import annotations
 
@@ -68,6 +76,16 @@ class _RecoveryMeasurement(msgspec.Struct):
     """The latest (acknowledged at, value) writes of each key that is used to test whether reads are fresh."""
 
     def with_timings(self) -> NodeRecovery:
+        """Return the recovery with the times of the steps seen so far, in seconds after the undo.
+
+        A node has caught up once it follows the leader, has applied what it missed (if the system reports that), and
+        has served a fresh read. No single sign is enough:
+
+        - A node may forward reads. If its reads are fresh after 0.15 s, but it reaches `missed_index` only after 8.1 s,
+          it has caught up after 8.1 s.
+        - A node may follow the leader and still refuse reads. So the applied index replaces the fresh read only if no
+          read was sent to the node.
+        """
         found = self.recovery
         evidence = self.fresh_read_at or (None if self.reads_seen else self.applied_at)
         caught_up = None
@@ -104,6 +122,8 @@ class RecoveryTimer:
         self._open_election: Election | None = None
 
     def on_fault(self, fault: Fault) -> None:
+        """Begin to time a recovery if ``fault`` is an undo. A new fault ends the period in which the impact of the open
+        recoveries is measured."""
         if fault.kind in ALL_FAULTS:
             self._active_faults.setdefault(fault.node, fault)
             for timing in self._open_recoveries:
@@ -131,14 +151,25 @@ class RecoveryTimer:
         self._load_since = at
 
     def on_election(self, election: Election, *, finished: bool) -> None:
+        """Record an election, and attribute it to each open recovery that may have caused it.
+
+        A returning node can depose the leader: n1 is resumed, and 1.2 s later the leader n2 is lost without a fault.
+        That election is part of the impact of n1's recovery. An election is not if one of our faults explains it, or if
+        the leader was lost before the undo.
+
+        An election is reported repeatedly as it advances, with the same ``origin``. A recovery keeps the latest report
+        of its first election.
+        """
         self._open_election = None if finished else election
         first = election.first_write_s
         if finished and first is not None:
+            # The write rate before this time is no baseline for a later recovery's dip.
             self._undisturbed_since = election.origin + max(first, election.recover90_s or 0.0)
         if election.fault is not None:
             return
         for timing in self._open_recoveries:
             lost = election.origin + (election.lost_s or 0.0)
+            # ``origin`` is when the old leader was last seen to work, which may be a poll just before the undo.
             of_it = timing.recovery.at <= lost and election.origin >= timing.recovery.at - POLL_TOLERANCE_S
             if of_it and (timing.election is None or timing.election.origin == election.origin):
                 timing.election = election
@@ -228,7 +259,17 @@ class RecoveryTimer:
     # -- impact on the cluster
 
     def _with_impact(self, timing: _RecoveryMeasurement, now: float) -> NodeRecovery | None:
-        """Return the recovery with its impact; None while that is unknown."""
+        """Return the recovery with its impact; None while that is unknown.
+
+        The impact is measured from the undo until `ATTRIBUTION_WINDOW_S` after the last step. That end can move:
+
+        - The next fault ends the period, since what follows is that fault's doing.
+        - An election that is attributed to the recovery extends it.
+        - So does a dip that still lasts, up to `DIP_LIMIT_S`. If the node has caught up after 0.15 s, and the
+          throughput is low from 1 s to 5 s, the dip is 4 s long and is not cut off at 2.15 s.
+
+        Without a dip, ``dip_s`` is 0 only if the throughput could be compared with a steady rate before the undo.
+        """
         found = timing.recovery
         settled = now - LATE_REPORT_WAIT_S
         if timing.next_fault_at is not None:

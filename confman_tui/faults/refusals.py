@@ -1,4 +1,8 @@
-"""Why a fault or an undo is not allowed, or not possible on a node as it is now. No I/O."""
+"""Tells why a fault or an undo is not allowed, or not possible on a node as it is now. No I/O.
+
+`FaultInjector` asks before each preview and each injection. The risk to the quorum is checked elsewhere
+(`confman_tui.faults.quorum`).
+"""
 
 from __future__ import annotations
 
@@ -15,7 +19,7 @@ def why_not_allowed(log: FaultLog, methods: FaultInjectionMethods, kind: FaultKi
         kinds = (cycle.fault.kind for cycle in log.awaiting_undo(node))
         was_ended_by_command = any(each.ends_process and each in methods.commands for each in kinds)
         return methods.why_unsupported(kind) if was_ended_by_command else ""
-    # Whoever ends a key's pause, such as the program's exit, needs no permission of its own.
+    # A resume needs no flag either: the program's exit must be able to end a pause that the user confirmed by key.
     return (methods.once_confirmed if by_key or kind is FaultKind.RESUME else methods).why_unsupported(kind)
 
 
@@ -33,7 +37,17 @@ def why_undo_refused(log: FaultLog, kind: FaultKind, node: str, exited: Collecti
 def why_fault_refused(
     log: FaultLog, kind: FaultKind, node: str, own_silent: Collection[str], may_take_last: bool
 ) -> str:
-    """Return words that follow the node's name, or "". The ``own_silent`` nodes count as if they responded."""
+    """Return why the fault is not possible, in words that follow the node's name; "" if it is possible.
+
+    - The node has one of our faults already. The second fault must be able to take effect: a paused node can be killed,
+      but it can't shut down gracefully.
+    - Our fault has already removed the node from the cluster. It then need not respond, and the cluster loses nothing
+      more.
+    - Any other node must respond, or the process at its address may not be the node. The ``own_silent`` nodes count as
+      responding: this program started them, and their polls only time out.
+    - The last serving node is not removed, unless ``may_take_last``. If n2 is isolated and n3 is down, n1 is the last,
+      although n2 still responds.
+    """
     for active in (cycle.fault.kind for cycle in log.awaiting_undo(node)):
         if active.ends_process:
             return f"was {PAST_TENSE[active]} already: bring it back first"

@@ -11,6 +11,8 @@ from pathlib import Path
 from confman_tui.faults.own_processes.start_record import NotStartableError, StartRecord, Stream
 
 _PASSED_DESCRIPTOR = re.compile(r"/(?:dev|proc/self)/fd/(?![12]\b)\d")
+"""Matches a path to an inherited file descriptor other than standard output and error, as in
+``--config=/dev/fd/63``."""
 _MAX_EMPTY_WORDS = 2
 """More at the end of a command line are taken for the padding of a title."""
 

@@ -20,7 +20,8 @@ from confman_tui.faults.own_processes.start_record import NO_STREAM, NotStartabl
 _OWN = Path("/proc/self")
 _NAMESPACES = ("mnt", "net", "pid", "user", "ipc", "uts", "cgroup", "time")
 _SERVICE_UNIT = re.compile(r"/((?!user@\d+\.service)[^/\n]+\.service)(?=/|$)", re.MULTILINE)
-"""In a path of control groups. The user's manager holds the terminals' scopes as well as the user's services."""
+"""Finds the systemd service in a line of ``/proc/PID/cgroup``, such as ``0::/system.slice/etcd.service``. The user's
+manager (``user@1000.service``) does not count: it holds the terminals' scopes as well as the user's services."""
 _LIMITS = sorted({getattr(resource, name) for name in dir(resource) if name.startswith("RLIMIT_")})
 
 

@@ -1,4 +1,8 @@
-"""Finds the settings that are meant for one start only. Repeating them can split a cluster or lose its data."""
+"""Finds the settings that are meant for one start only. Repeating them can split a cluster or lose its data.
+
+This program can start a killed node again with the command line and environment that it had. It does not if they
+contain such a setting, as after a recovery with ``etcd --force-new-cluster``.
+"""
 
 from __future__ import annotations
 
@@ -17,18 +21,31 @@ _ONE_TIME_FLAGS = frozenset(
     }
 )
 _VARIABLE = re.compile(r"(?:ETCD|CONSUL|VAULT)_(\w+)|(?:\w+_)?(FORCE_NEW_CLUSTER|CLUSTER_RESET)")
+"""Matches the name of a variable that stands for a flag, such as ``ETCD_FORCE_NEW_CLUSTER`` or ``ETCD_CONFIG_FILE``,
+but not ``RUSTC_BOOTSTRAP``."""
 _FLAG = re.compile(r"--?([\w-]+)(?:=(.*))?", re.DOTALL)
+"""Matches ``-bootstrap`` or ``--force-new-cluster=true``."""
 _SWITCHED_OFF = frozenset({"false", "f", "0"})
 _CONFIG_FLAGS = frozenset({"config", "config-file", "config-dir"})
 _CONFIG_SUFFIXES = (".hcl", ".json")
 _IN_CONFIG = re.compile(
     r"""(?im)^(?![ \t]*(?:#|//)).*?(?<![\w-])(force-new-cluster|bootstrap)["']?\s*[:=]\s*["']?(?:true|yes|on)\b"""
 )
+"""Matches ``force-new-cluster: true`` or ``{"server": true, "bootstrap": true}``, unless the line is a comment."""
 _MAX_CONFIG_BYTES = 1 << 20
 
 
 def one_time_setting(arguments: Sequence[str], environment: Mapping[str, str], folder: Path) -> str:
-    """Return the first one-time flag, variable or line of a configuration file, without its value; empty if none."""
+    """Return the first one-time flag, variable or line of a configuration file, without its value; empty if none.
+
+    A setting can be in three places:
+
+    - In a flag or its variable: ``--force-new-cluster``, or ``ETCD_FORCE_NEW_CLUSTER=1``. With ``=false`` it is
+      harmless.
+    - In Consul's inline configuration: ``-hcl bootstrap=true``.
+    - In a file or folder that a flag or variable names: ``--config-file forced.yml``. A relative path starts at
+      ``folder``, the process's working folder. A file that can't be read is skipped.
+    """
     for shown, name, value, following in (*_flags(arguments), *_variables(environment)):
         if name in _ONE_TIME_FLAGS and value.lower() not in _SWITCHED_OFF:
             return shown

@@ -31,7 +31,7 @@ _TERMINAL_OR_INIT = re.compile(
     r"(?i)tmux.*|screen|zellij|sshd.*|login|.*terminal.*|iterm.*|konsole|kitty|alacritty|wezterm.*|ghostty|foot|xterm"
     r"|tilix|terminator|ptyxis.*|launchd|systemd|(docker-|dumb-)?init|tini|Relay\(\d+\)"
 )
-"""The last is the init of a session in WSL."""
+"""Matches a process name such as ``tmux: server`` or ``systemd``. ``Relay(12)`` is the init of a session in WSL."""
 _FOREGROUND_GROUP_FIELD = 5
 """In ``/proc/PID/stat``, counted from the field after the name."""
 
