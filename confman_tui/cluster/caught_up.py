@@ -38,6 +38,8 @@ def why_behind(view: ClusterView, node: NodeView) -> str:
         return f"with a leader that is not among --nodes, {elsewhere}" if elsewhere else "without a leader"
     if node.names_leader != view.leader:
         return "naming another leader"
+    # The terms can be compared only if both are known. A leader that is known only through its followers has no current
+    # term of its own, so naming that leader is enough.
     if view.leader_has_no_endpoint or view.leader_is_unreachable or node.term is None:
         return ""
     return "" if node.term == view.node(view.leader).term else "in another term than the leader"

@@ -1,7 +1,8 @@
-"""Tells a leader whose polls fail from one that is known to be lost. No I/O.
+"""Tells a leader whose polls fail from a leader that is known to be lost. No I/O.
 
-A failed poll ends a node's leadership for the measurements and for routing. People are told so only once it refuses a
-connection, reports another role, or another node has a new view: a leader under heavy load may only respond late.
+A failed poll ends a node's leadership for the measurements and for routing. But a leader under heavy load may only
+respond late. So the user is told of the loss only once the leader refuses a connection or reports another role, or
+another node stops following it. Until then, `ViewMachine` keeps a `PresumedLoss`.
 """
 
 from __future__ import annotations
@@ -22,8 +23,16 @@ class PresumedLoss:
         self._followers: set[str] = set()
 
     def is_confirmed_by(self, nodes: Mapping[str, NodeRecord]) -> bool:
-        """Take the nodes' latest polls. A node that had left this leader earlier, such as one that is cut off, proves
-        nothing while others follow it."""
+        """Return whether the nodes' latest polls confirm the loss. Call after each poll: followers are remembered.
+
+        The loss is certain if the leader has responded or refused the connection, if it has no poll to be late with, or
+        if another node claims to lead this term or a later one. Otherwise the *witnesses* decide: the responding nodes
+        whose status can name a leader. One of them must have stopped following the leader, or none may have followed it
+        since its polls began to fail.
+
+        Example: A's poll times out while B follows A. C was cut off earlier and has no leader, which confirms nothing.
+        The loss is confirmed once B no longer follows A.
+        """
         own = nodes.get(self.leader)
         if own is None or own.poll is None or own.poll.kind in (PollKind.ANSWER, PollKind.REFUSED):
             return True
@@ -39,7 +48,8 @@ class PresumedLoss:
 
 
 def as_shown(view: ClusterView) -> ClusterView:
-    """Return the view for people, in which the followers of a silent leader have nothing to notice yet."""
+    """Return the view to show to the user. While a leader's loss is only presumed, its followers are shown as ordinary
+    followers, not as following a dead leader."""
     if view.silent_leader is None:
         return view
     return replace(view, nodes=tuple(_as_follower(node, view.silent_leader) for node in view.nodes))

@@ -147,7 +147,14 @@ class LeaderTracker:
         return 0 <= poll.sent - node.premature_since < _TERM_LAG_S
 
     def record_poll(self, poll: Poll) -> bool:
-        """Record an admitted poll; return whether it shows that the cluster was restored or recreated."""
+        """Record an admitted poll; return whether it shows that the cluster was restored or recreated.
+
+        Only a member's full status says anything about terms. A failed poll does not, nor a proxy's response, nor a
+        node that can only say that it has no leader (`Poll.lacks_status`).
+
+        The first full status after all nodes were down also counts as a reset, whatever its term: the nodes may have
+        come back as a new cluster.
+        """
         node = self.nodes[poll.node]
         node.poll = poll
         if node.responding:
@@ -219,8 +226,14 @@ class LeaderTracker:
             node.claimed_term = node.term
 
     def _terms_were_reset(self, poll: Poll) -> bool:
-        """Return whether the nodes' terms have fallen below the proven term, which Raft itself never lets happen. It
-        takes all members, or a majority for some time; only polls that were sent after the proof count."""
+        """Return whether the nodes' terms have fallen below the proven term, which Raft itself never lets happen.
+
+        If all members report lower terms, the reset counts at once. A mere majority must do so for
+        `_TERM_RESET_AFTER_S`. For example, B and C are restored from a backup and report term 1, while A was forgotten
+        and still claims to lead term 3. Without the reset, B could not count as the leader of term 1.
+
+        Only polls that were sent after the proof count: an earlier poll may show a lower term just because it is older.
+        """
         members = [node for node in self.nodes.values() if not node.proxy and node.url not in self.membership.removed]
         polled_since = [node for node in members if node.responding and node.polled_after(self._proof_received_at)]
         in_lower_term = [node for node in polled_since if node.term < self.proven_term and not node.lacks_status]

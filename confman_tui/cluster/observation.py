@@ -1,7 +1,10 @@
 """Tells "we did not see" from "we saw that it is not so", from the polls alone and for every system. No I/O.
 
 A failed poll says something about its node only if another member responded at about the same time. Otherwise the path
-from here may have failed, and nothing is known of the cluster.
+from here may have failed, and nothing is known of the cluster: this program is *blind*.
+
+The cluster monitor passes each poll to `Observation`, which records the times without evidence. It then passes the
+poll's facts through `LeaderLossFilter`, so that a failed path is not reported as an election.
 """
 
 from __future__ import annotations
@@ -47,21 +50,22 @@ class Observation:
         self._member_responded_at = -inf
         """When the latest poll was sent to which a member responded."""
         self._missed_since: float | None = None
-        """When the first poll was sent that no member has responded to, nor to a later one."""
+        """When the first poll was sent in the present streak of polls that have reached no member; None without one."""
         self._blind = self._is_powered_off = False
         self._regained_at = -inf
         self._failed_polls: dict[str, tuple[float, float]] = {}
         """For each failing node, when its first and its latest failed poll were sent."""
         self._outdated_nodes: set[str] = set()
         self._lasting: dict[str, Unobserved] = {}
+        """The intervals that have not ended, by node. The key "" stands for the whole cluster."""
         self._has_observer_ended = False
         self._relay_ran_at: float | None = None
         self._is_relay_stopped = False
 
     @property
     def is_in_doubt(self) -> bool:
-        """Whether some node's state is from before a time without polls, or it fails its polls and it is too early to
-        say whether the others respond."""
+        """Whether the view can't be trusted yet: some node's state is from before a time without polls, or a node fails
+        its polls and it is too early to say whether the other nodes respond."""
         unconfirmed = any(
             self._member_responded_at < first + _SAME_MOMENT_S or latest < self._regained_at + _SAME_MOMENT_S
             for first, latest in self._failed_polls.values()
@@ -89,7 +93,8 @@ class Observation:
         return found
 
     def record_observer_end(self) -> None:
-        """Count the time until the next poll, however short it is: the last reports of that process are lost."""
+        """Record that the process which polls the nodes has ended. The time until the next poll counts as unobserved,
+        however short it is: the last reports of that process are lost."""
         self._has_observer_ended = True
 
     def record_relay(self, now: float, *, is_stopped: bool) -> list[Unobserved]:
@@ -183,7 +188,18 @@ class LeaderLossFilter:
         self._was_blind = False
 
     def filter(self, facts: Sequence[Fact], poll: Poll, view: ClusterView, *, in_doubt: bool) -> list[Fact]:
-        """Return the facts to report now, from those of this poll and those held back."""
+        """Return the facts to report now, from those of this poll and those held back.
+
+        When A is lost by a poll that reached no member, the LEADER_LOST is held back with the facts that follow it.
+        Only facts about single endpoints, such as NODE_DOWN, pass at once. What happens next decides:
+
+        - A was killed. B and C go on responding, so ``in_doubt`` (`Observation.is_in_doubt`) ends, and the held facts
+          are reported.
+        - The tunnel to all nodes closed, and afterwards A leads the same term. The cluster never lost its leader, so
+          the held facts are dropped.
+        - The tunnel closed, and afterwards a member has no leader, or there is other news, such as a higher term. The
+          held facts are reported then.
+        """
         if not self._held:
             if poll.reached_member or all(fact.kind is not FactKind.LEADER_LOST for fact in facts):
                 return list(facts)

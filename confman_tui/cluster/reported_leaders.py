@@ -1,6 +1,10 @@
 """Finds the node that each node means by the leader it reports. No I/O.
 
-A node reports its leader by a Raft ID or an advertised address, which need not be an endpoint that we poll."""
+A node reports its leader by a Raft ID or an advertised address, which need not be an endpoint that we poll: behind a
+tunnel, we may reach ``http://node2:6200`` as ``http://127.0.0.1:6200``. Such a name is an *alias* of the endpoint. It
+is learned when a node reports it as its own, and until then it is guessed from the port (`NodeAliases`).
+`LeaderTracker` passes each response through `ReportedLeaders` before it decides who leads.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +38,13 @@ class ReportedLeaders:
             self._refresh(node)
 
     def record_response(self, node: NodeRecord, poll: Poll) -> None:
-        """Record the ID and the leader that a node reports in ``poll``, which is its latest."""
+        """Record the ID and the leader that a node reports in ``poll``, which is its latest.
+
+        A node may seem to name itself as the leader without having the leader role. For a moment that is normal: it was
+        elected, and does not serve yet. After `MAX_ELECTION_TO_SERVING_S`, an alias that was guessed from the port is
+        taken to be wrong. For example, the node at ``127.0.0.1:6100`` follows ``elsewhere:6100``, which is another
+        machine with the same port.
+        """
         if poll.own_name is not None and poll.own_name != node.raft_id:
             self._learn_raft_id(node, poll.own_name)
         if node.claims_leadership and poll.leader is not None:
@@ -59,7 +69,9 @@ class ReportedLeaders:
                 self._refresh(other)
 
     def _learn_alias_of_leader(self, leader: NodeRecord, reported_name: str, at: float) -> None:
-        """Take the name that a node in the leader role reports as its own, unless it may mean the node's successor."""
+        """Learn the leader name that a node in the leader role reports as an alias of that node. A resumed old leader
+        may briefly report its successor instead, so another node's name is taken over only after
+        `_MAX_STALE_CLAIM_S`."""
         known_url = self._names.match(reported_name)
         if known_url == leader.url:
             return
@@ -134,7 +146,12 @@ def _has_served(node: NodeRecord) -> bool:
 
 
 def serving_follower(nodes: Mapping[str, NodeRecord], min_term: int) -> NodeRecord | None:
-    """Return a follower that has served a linearizable read since the polls of its leader began to fail, or None."""
+    """Return a follower that has served a linearizable read since the polls of its leader began to fail, or None.
+
+    Such a read needs a working leader. If A's polls fail from 10 s on, and B names A and serves a read that was sent at
+    11 s, then A still leads, and only our path to A is broken. A read from 9 s shows nothing. Nor does a follower below
+    ``min_term``, whose leader has been superseded.
+    """
     for node in nodes.values():
         leader = nodes.get(node.named_leader or "")
         check = node.poll.check if node.poll is not None else None

@@ -344,7 +344,15 @@ class ViewMachine:
         self._emit_fact(FactKind.ELECTED, poll, uncertainty_s, winner.url, term, how)
 
     def _emit_conflicting_claims(self, polled_node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        """Report each node that falsely claims to lead: SPLIT_CLAIM in the leader's term, else STALE_LEADER."""
+        """Report each node that falsely claims to lead. Suppose that B leads term 3, and A claims to lead too:
+
+        - A claims term 3. Raft forbids two leaders in one term, so this is a SPLIT_CLAIM, reported once for each node
+          and term. It is not reported as STALE_LEADER as well.
+        - A claims term 2, as after a pause. That is a STALE_LEADER, reported once each time that A enters this state.
+          The report waits for a poll of A that was sent after term 3 was known: an older claim may have been true.
+
+        On a system without terms, every false claim is a STALE_LEADER.
+        """
         tracker = self._tracker
         for node in tracker.nodes.values():
             if node.view.state is not NodeState.STALE_LEADER or node.poll is None:

@@ -169,7 +169,15 @@ class DowntimeExplainer:
         return write.node not in self._unable_nodes and self._unable_at.get(write.node, -inf) < write.start
 
     def _leaderless_kind(self, start: float, end: float, led_since: float) -> DowntimeKind:
-        """Return why no leader was seen from ``start`` until ``led_since``."""
+        """Return why no leader was seen from ``start`` until ``led_since``.
+
+        To see no leader does not show that the cluster had none. The first case that applies is taken:
+
+        - No member responded for more than half of that time, as behind a closed tunnel: UNREACHABLE.
+        - A member said that it had no leader, or the leader changed, which takes an election: NO_LEADER.
+        - Nothing shows an election. It is UNREACHABLE if at some time no member responded. Otherwise only the leader
+          did not respond, and the others went on following it: LEADER_UNREACHABLE.
+        """
         seconds: dict[DowntimeKind | None, float] = {}
         for (at, why), (until, _) in pairwise([*self._leaderless, (inf, None)]):
             if at <= end and until > start:

@@ -1,4 +1,8 @@
-"""Tracks the responses that members give through a load balancer, by member ID. No I/O."""
+"""Tracks the responses that members give through a load balancer, by member ID. No I/O.
+
+If an endpoint is a load balancer, each poll of it may reach another member. The responses are sorted by the ID in them,
+so that a member without an endpoint of its own still gets a health, for as long as the balancer routes polls to it.
+"""
 
 from __future__ import annotations
 
@@ -80,8 +84,11 @@ class BalancedMembers:
         return found
 
     def unnamed_member_findings(self, view: ClusterView, advice_on: Callable[[str], str]) -> Iterator[HealthFinding]:
-        """Yield a finding for each reason for not being ready that a member without an ID has recently given. To know
-        no leader is none, unless the present one had been serving for a while."""
+        """Yield a finding for each reason for not being ready that a member without an ID has recently given.
+
+        An empty reason means that the member knows no leader. That is normal in an election, so it counts only if the
+        present leader had been serving for `FAILURE_GRACE_S` by then.
+        """
         self._not_ready = {key: at for key, at in self._not_ready.items() if view.at - at < RECENT_S}
         for (url, reason), at in self._not_ready.items():
             if reason or at > (view.leader_since or inf) + FAILURE_GRACE_S:
@@ -102,7 +109,12 @@ def balancer_finding(url: str) -> HealthFinding:
 def health_through_balancer(
     member: MemberHealth, reports: EndpointReports, view: ClusterView, leaders_log: LeadersLog
 ) -> MemberHealth:
-    """Return the health of a member without its own endpoint, updated with its responses through a balancer."""
+    """Return the health of a member without its own endpoint, updated with its responses through a balancer.
+
+    Such a member is judged by fewer signals: that it responds, serves (unless it is a learner) and, if its progress is
+    observed, applies the log. The other signals are marked as unobservable, so that their absence does not leave its
+    health unknown.
+    """
     poll = reports.poll
     vitals = reports.vitals
     applied = reports.vitals.applied_index

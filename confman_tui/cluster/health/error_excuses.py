@@ -1,4 +1,9 @@
-"""Tells which logged errors are to be expected: those about a peer that is down, and all of a node that catches up."""
+"""Tells which logged errors are to be expected: those about a peer that is down, and all of a node that catches up.
+
+A node that keeps logging an error gets a health finding (`confman_tui.cluster.health.repeated_errors`). But a healthy
+leader also logs errors for as long as a follower is down. Such an error is *excused*. A member is *absent* if it may be
+out of its peers' reach: it does not work, is not observed, or has a cut link.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +27,9 @@ _ABOUT_PEERS = re.compile(
     r"|unreachable|unavailable|no route|broken pipe|socket|\bEOF\b|timed? ?out|deadline|cancel"
     r"|(?<!from=)(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}:\d"
 )
-"""How servers word a failed call to another node, and a request that has failed or waited for lack of one."""
+"""How servers word a failed call to another node, and a request that has failed or waited because a node is missing.
+Matches ``rpc error making call: dial tcp 127.0.0.1:8300: i/o timeout``. An address alone matches too, except after
+``from=``, where Consul logs the address of the caller."""
 _MIN_NAME_CHARS = 4
 """A shorter name, such as ``1``, may be in any line."""
 
@@ -32,8 +39,9 @@ class ErrorExcuses:
         self._absent: set[str] = set()
         """The names of the members that may be out of their peers' reach now."""
         self._absent_until: dict[str, float] = {}
+        """By member name, when the member was last absent."""
         self._catching_up: set[str] = set()
-        """By endpoint, as are the next two."""
+        """The endpoints of the nodes that are catching up. `_gone` and `_returned_at` hold endpoints too."""
         self._gone: set[str] = set()
         self._returned_at: dict[str, float] = {}
         self._names: dict[str, set[str]] = {}
@@ -62,6 +70,18 @@ class ErrorExcuses:
         return has_just_returned and progresses is None
 
     def explains(self, error: LoggedError) -> bool:
+        """Return whether the error is to be expected in the cluster's present state.
+
+        Every error of a node that catches up is. Any other error needs another member that is absent, or was within
+        `_AFTERMATH_S`. Suppose that n2 is down, and n1 logs an error:
+
+        - The error names n2: it is excused. If it names only n3, which works, it is not.
+        - The error names no other member: it is excused if it reads like a failed call (`_ABOUT_PEERS`). A disk error
+          is not.
+
+        During one of our faults, without a leader, or if the cluster's size is in doubt, any member may be absent. An
+        error that names n3 is then excused too.
+        """
         if error.node in self._catching_up:
             return True
         own_name = self._members_by_endpoint.get(error.node)
@@ -97,4 +117,6 @@ def _names_of(member: MemberHealth, view: ClusterView) -> set[str]:
 
 
 def _has_any(text: str, names: set[str]) -> bool:
+    """Return whether the text has one of the names as a whole word: ``node1`` is in ``dial node1:8300``, but not in
+    ``node10`` or ``node1-old``."""
     return any(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-])", text) for name in names if name in text)

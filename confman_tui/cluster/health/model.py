@@ -1,4 +1,8 @@
-"""The data classes for a cluster's health at one moment. All server-supplied text in them is printable ASCII."""
+"""The data classes for a cluster's health at one moment. All server-supplied text in them is printable ASCII.
+
+A member's health rests on five *signals* (`HEALTH_SIGNALS`), each of which is true, false or unknown. A *finding* is
+one problem or limitation to tell the user about. The worst finding decides the cluster's `Health`.
+"""
 
 from __future__ import annotations
 
@@ -222,7 +226,12 @@ class ClusterHealth:
         return self.unknown_labels({})
 
     def unknown_labels(self, wording: Mapping[str, str]) -> tuple[str, ...]:
-        """Return `not_checked`, with the signals that ``wording`` has in its words."""
+        """Return the labels of `not_checked`. ``wording`` maps a signal's name to the words to show instead.
+
+        An unknown signal is listed only for voters that are observed and may work. A member that is down, or that has
+        no endpoint and is not known to respond, has a finding of its own. The voters are named only if the signal is
+        known for others: "serves (node2)", but just "serves" if it is unknown for all.
+        """
         observed = [member for member in self.members if member.endpoint or member.evidence.responds]
         voters = [member for member in observed if member.voter and member.works is not False]
         labels = []
@@ -300,5 +309,5 @@ class ClusterHealth:
 
 
 def as_sentence(advice: str) -> str:
-    """Turn a system's advice, which is a clause, into a finding's; empty without any."""
+    """Turn a system's advice, which is a clause, into a sentence for a finding; empty if there is no advice."""
     return advice and f"{advice[0].upper()}{advice[1:]}."

@@ -20,8 +20,18 @@ def with_links(
     *,
     are_reported: bool,
 ) -> MemberHealth:
-    """Return the member with the evidence of its links to the other ``voters``. ``are_reported``: whether the system's
-    metrics list the connected peers."""
+    """Return the member with the evidence of its links to the other ``voters``.
+
+    Each link is down, up or unknown:
+
+    - Down: our own partition has cut it (``cut_links``), which counts before any metric shows it. Or the metrics of one
+      end have not listed the other end for `FAILURE_GRACE_S`.
+    - Up: one end lists the other as connected, and neither end misses the other.
+    - Unknown otherwise, as just after a restart. The link is also *unconfirmed* if a later scrape may still show it.
+      That needs ``are_reported``: the system's metrics list the connected peers.
+
+    The member is ``connected`` only if all its links are up. With one link up and one unknown, that is None.
+    """
     is_up_by_peer: dict[str, bool] = {}
     awaited: list[str] = []
     for peer in voters:

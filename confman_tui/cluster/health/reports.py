@@ -1,4 +1,8 @@
-"""Stores each endpoint's latest polls and scrapes, and derives health signals from them. Pure."""
+"""Stores each endpoint's latest polls and scrapes, and derives health signals from them. Pure.
+
+A *poll* asks a node for its status, and a *scrape* reads its metrics. A *check* is a read through the node, which shows
+whether it serves. *Vitals* are the numbers in a status, such as the applied index.
+"""
 
 from __future__ import annotations
 
@@ -83,6 +87,7 @@ class EndpointReports(msgspec.Struct):
         self.poll = poll
         if previous is None or previous.leader != poll.leader:
             self.leader_reported_since = poll.sent
+        # Checks are rarer than polls, so several polls carry the same check. It is recorded once.
         if poll.check is not None and poll.check != self.check:
             self._record_check(poll.check)
         if poll.kind is not PollKind.ANSWER:

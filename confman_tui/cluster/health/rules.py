@@ -104,7 +104,12 @@ class ExpectedVoters:
 def check_setup(
     members: Sequence[MemberHealth], membership: Membership, shortfall: HealthFinding | None = None
 ) -> Iterator[HealthFinding]:
-    """Yield mixed versions, unidentified non-voters, and the ``shortfall`` or else an even number of voters."""
+    """Yield findings on mixed versions, on non-voters that can't be identified, and on the number of voters.
+
+    ``shortfall`` is the finding of `ExpectedVoters`, and replaces the finding on an even number: if a cluster of three
+    is down to two voters, the problem is the missing voter. An even number is reported only if the cluster itself has
+    given it, since the user may have listed only some of the endpoints.
+    """
     versions = sorted({member.version for member in members if member.version and member.id})
     if len(versions) > 1:
         yield of_setup.MixedVersions(versions=tuple(versions))

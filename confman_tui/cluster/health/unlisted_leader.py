@@ -16,7 +16,18 @@ CommandWithNode = Callable[[str], tuple[str, Sequence[str]]]
 def unlisted_leader_finding(
     view: ClusterView, polls: Sequence[Poll | None], command_with: CommandWithNode
 ) -> HealthFinding | None:
-    """Return the finding if a member without an endpoint may lead. ``polls`` has each endpoint's latest one."""
+    """Return a finding if no endpoint leads, but a member without an endpoint may.
+
+    If the user lists only n2 and n3 while n1 leads, "no leader" would be false. There are two signs of that:
+
+    - The followers name a leader at an address that was not given. The finding has the command with that address.
+    - The store's followers never name their leader, and every endpoint is such a follower. That counts only if
+      endpoints may be missing: the member list has more members or can't be read, or the endpoints are fewer than
+      `MIN_ENDPOINTS_OF_A_CLUSTER`.
+
+    If the member list shows that every member has an endpoint, there is no such finding. ``polls`` has each endpoint's
+    latest poll.
+    """
     membership = view.membership
     is_incomplete = bool(membership.unlisted or membership.unreadable)
     if view.leader is not None or not (is_incomplete or membership.is_assumed):

@@ -1,4 +1,8 @@
-"""What members tell about the quorum when, without a leader, nobody can log in to read the member list. Pure."""
+"""Recognises a lost quorum on a cluster whose member list can't be read. Pure.
+
+On a cluster with authentication, the member list and a node's status need a login, and a login needs a leader. If the
+quorum is already lost when this program starts, the nodes say only that they have no leader (`Poll.lacks_status`).
+"""
 
 from __future__ import annotations
 
@@ -14,8 +18,14 @@ from confman_tui.core.silence import MAX_EVIDENCE_AGE_S
 def lost_quorum_finding(
     members: Sequence[MemberHealth], reports: Mapping[str, EndpointReports], now: float
 ) -> HealthFinding | None:
-    """Return "no quorum" if all endpoints that are up have said only that they have no leader, and they are a minority
-    or connected to no other member."""
+    """Return the finding "no quorum" if the endpoints show that without a member list; otherwise None.
+
+    All endpoints that are up must have said only that they have no leader. That alone may be an election, so one of two
+    more signs is needed:
+
+    - They are a minority of the endpoints, such as one of three.
+    - The recent metrics of each of them list no connected peer.
+    """
     up = [member for member in members if member.role is not Role.DOWN]
     heard = [reports[member.endpoint] for member in up if member.endpoint and member.role is Role.NOT_READY]
     if not up or len(heard) < len(up) or not all(said.poll and said.poll.lacks_status for said in heard):

@@ -21,11 +21,11 @@ from confman_tui.cluster.states import HEALTHY_STATES, ClusterView, NodeState, N
 from confman_tui.core.quorum import quorum_of
 
 EVIDENCE_WAIT_S = 5.0
-"""How long after an absence others wait for the decision: some scrapes, of which the first may time out."""
+"""How long after an absence `is_undecided` stays true: time for a few scrapes, of which the first may time out."""
 _STRAGGLER_WAIT_S = 2.0
-"""How long a node without evidence holds up the decision, since its first scrape may show that it is the old one."""
+"""How long a returned node without evidence holds up the decision: its first scrape may show its old start time."""
 _MAX_STOPPING_S = 15.0
-"""A node that went down earlier than this before the last one did so for a reason of its own."""
+"""A node that went down more than this long before the last node did was not stopped as part of the restart."""
 
 
 class _Absence(msgspec.Struct):
@@ -51,11 +51,14 @@ class _Absence(msgspec.Struct):
 
 
 class RestartDetector:
+    """Follows views, polls, metrics and local processes, and reports each restart of the whole cluster."""
+
     def __init__(self) -> None:
         self.last_absent_at: float | None = None
         """When every voter was last seen to refuse connections, unless that was our own fault."""
         self._absence: _Absence | None = None
         self._unsettled: ClusterRestart | None = None
+        """A restart that was reported, and whose nodes are not all healthy yet."""
         self._started_at: dict[str, float] = {}
         self._local_processes: Mapping[str, float] = {}
         self._process_ended_at: dict[str, float] = {}
@@ -84,6 +87,7 @@ class RestartDetector:
         self._started_at.update(started_at)
 
     def record_poll(self, poll: Poll) -> None:
+        """Record the node's log index. A lower index after an absence is evidence that the node is new."""
         index = None if poll.vitals is None else poll.vitals.commit_index or poll.vitals.applied_index
         if index is None:
             return
@@ -92,11 +96,18 @@ class RestartDetector:
         self._log_indexes[poll.node] = index
 
     def record_scrape(self, scrape: NodeScrape) -> None:
+        """Update the node's start time, and use the scrape as evidence for or against a restart.
+
+        The scrape's ``activity`` compares it with an earlier scrape. That says something about an absence only if the
+        earlier scrape is from before the absence. Reset counters or a new start time then show a new process. An
+        unchanged start time shows the old process, and one such node rules a restart of the cluster out: even if A and
+        B are new, C has been running all along.
+        """
         span = scrape.activity
         if scrape.process_started_at is not None:
             self._started_at[scrape.node] = scrape.process_started_at
         elif span is not None and span.restarts and self._started_at.get(scrape.node, 0.0) < span.since:
-            self._started_at[scrape.node] = span.until
+            self._started_at[scrape.node] = span.until  # it reports no start time, but had started by this scrape
         absence = self._absence
         if absence is None or span is None or scrape.node not in absence.back_at or span.since > absence.down_at:
             return
@@ -106,8 +117,14 @@ class RestartDetector:
             self._absence = None
 
     def record_view(self, view: ClusterView, *, is_our_fault: bool) -> ClusterRestart | None:
-        """Return a restart when it is recognised, and again when it has settled. ``is_our_fault``: whether this program
-        accounts for nodes that are all down, as after its own power cut."""
+        """Return a restart when it is recognised, and again when it has settled; otherwise None.
+
+        A restart has *settled* once all nodes are healthy, all are down again, or `MAX_STARTUP_S` have passed. The next
+        absence is not decided before that.
+
+        ``is_our_fault``: whether this program accounts for nodes that are all down, as after its own power cut. Such an
+        absence is no restart, and is forgotten.
+        """
         voters = _polled_voters(view)
         is_absent = bool(voters) and all(node.state is NodeState.REFUSED for node in voters)
         if is_absent and not is_our_fault:
@@ -115,7 +132,7 @@ class RestartDetector:
         if is_our_fault:
             self._absence = None
         elif is_absent and (self._absence is None or self._absence.back_at):
-            self._begin_absence(voters)
+            self._begin_absence(voters)  # the voters have just gone down, or gone down again after some had returned
         if self._absence is None and view.leader is not None:
             self._leader_and_term = (view.leader, view.term)
         if self._unsettled is not None:
@@ -133,6 +150,17 @@ class RestartDetector:
             self._absence = _Absence({node.node: node for node in voters}, stopping_at, down_at)
 
     def _decide(self, absence: _Absence, voters: list[NodeView], view: ClusterView) -> ClusterRestart | None:
+        """Collect the view's evidence on an absence, and return the restart once it is proven.
+
+        - A majority is back as new processes: it is a restart. A returned node without evidence first gets
+          `_STRAGGLER_WAIT_S`, in which its scrape may rule that out.
+        - The cluster has been back for `MAX_STARTUP_S` without that proof, as after a closed tunnel: the absence is
+          forgotten.
+        - Otherwise the question stays open.
+
+        A node that goes down again gives no further evidence. Otherwise a rolling restart soon after a closed tunnel
+        would look like a restart of the whole cluster.
+        """
         now = view.at
         for node in voters:
             if node.is_evidence and node.node in absence.before:
@@ -147,6 +175,7 @@ class RestartDetector:
             if now - (absence.ended_at or now) > MAX_STARTUP_S:
                 self._absence = None
             return None
+        # If a node's start time is unknown or is the old process's, its first response is the best estimate.
         for url, back_at in absence.back_at.items():
             if self._started_at.get(url, 0.0) < (absence.before[url].last_answer or 0.0):
                 self._started_at[url] = back_at
@@ -156,6 +185,12 @@ class RestartDetector:
         return self._unsettled
 
     def _evidence_of(self, before: NodeView, now: NodeView, leader: str | None) -> RestartEvidence | None:
+        """Return what shows that a node is a new process, from its views ``before`` an absence and ``now``; or None.
+
+        The end of its process on this machine shows that directly. The terms show it only if they break a rule of Raft,
+        as after a start with empty data. If A led term 2, that is a node in term 1, or B as the leader of term 2. B as
+        the leader of term 3 shows nothing: an ordinary election may have taken place behind a closed tunnel.
+        """
         if before.last_answer is None:
             return None
         if self._process_ended_at.get(now.node, 0.0) > before.last_answer:
