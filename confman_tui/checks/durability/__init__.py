@@ -6,11 +6,15 @@ a refused one must not. `verification.verify` compares that with what each node 
 1. `slices` divides the keys into batches, to bound the memory, and `node_reader` reads each batch from every node.
 2. A key that lacks an acknowledged write on some node, or can't be read, is read again for as long as `patience`
    allows: the node may still be applying its log.
-3. `rules` decides what the last responses prove, and `read_back` logs them, so that ``check`` can decide again.
+3. `rules` decides what the last responses prove. `read_back` logs those responses, so that the command ``check`` can
+   decide again from the saved history.
+
+Values are compared by their *digest*, a 64-bit checksum. A *seeded* key was written before the run. A *phantom* is a
+refused write that a node has all the same.
 
 Invariants:
 
-- A majority is one of all configured nodes, however few of them could be read.
+- A majority means more than half of all configured nodes, however few of them could be read.
 - A write that is missing on a node that lags proves nothing. A value that is present counts on any node.
 - What was not read is unknown: it makes a write neither durable nor lost.
 

@@ -1,5 +1,13 @@
 """Evidence for durability violations: what the writes were, when and by which node they were acknowledged, and the
-faults from then on."""
+faults from then on.
+
+"3 writes lost" does not tell the user where to look. So the read-back hands each violated write to `Violations`, which
+groups the writes into *periods*: violations of one kind, whose writes one node responded to at about the same time.
+Each period gets a sentence and a bar on the timeline, beside its possible *causes*: the injected faults or, if there
+were none, the losses of a leader. For example:
+
+    3 lost: acknowledged by a:1 10.00 to 11.50 s into the run; the last 0.50 s before the kill of a:1.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +31,7 @@ _PERIOD_GAP_S = 2.0
 _MAX_PERIODS = 9
 _MAX_BARS = 20
 _MAX_FAULTS_IN_PERIOD_NOTE = 6
-"""With more faults, one further note has them all."""
+"""A period's note names at most this many faults. If there are more, an extra note at the end lists them all."""
 _SIMULTANEOUS_S = 0.25
 """Faults of one kind that begin within this time are named together, as those of a power cut."""
 _WRITE_KINDS = {Kind.SEED: WriteKind.SEED, Kind.DELETE: WriteKind.DELETE}
@@ -32,6 +40,7 @@ _RETURNS = {
     FaultKind.STOP.noun: FaultKind.RESTART.noun,
     FaultKind.PAUSE.noun: FaultKind.RESUME.noun,
 }
+"""For each fault that stops a node from responding, the noun for the node's return."""
 _NOUNS = {WriteKind.SEED: "seeded key", WriteKind.DELETE: "delete"}
 
 
@@ -42,6 +51,8 @@ def write_kind_of(breach: Breach, write: Operation) -> WriteKind:
 
 @dataclass(slots=True, order=True)
 class _ViolationPeriod:
+    """Violations of one kind, whose writes got their responses from ``node`` between ``start`` and ``end``."""
+
     start: float
     end: float
     breach: Breach
@@ -52,6 +63,7 @@ class _ViolationPeriod:
     count: int = 0
     first_sent: float = inf
     last_sent: float = 0.0
+    """When the first and the last of the writes were sent. Kept only for the periods of a single second."""
 
     @property
     def label(self) -> str:
@@ -74,7 +86,11 @@ class Violations:
         return tuple(sorted(self._keys[breach].wrong_nodes)) if breach in self._keys else ()
 
     def with_proof(self, finding: Finding, history: RunHistory, *, only_phantoms: bool = False) -> Finding:
-        """Add the evidence and the examples, which can take seconds. ``only_phantoms``: the losses are excused."""
+        """Return the finding with its evidence and examples. Building them can take seconds.
+
+        ``only_phantoms`` is for a run whose keys were removed, so that missing writes are not held against the cluster.
+        The finding then gets only the example of a phantom.
+        """
         breaches = [breach for breach in self._keys if breach is Breach.PHANTOM or not only_phantoms]
         finding = finding.with_examples(self._keys[breach].example(history) for breach in breaches)
         return finding if only_phantoms else replace(finding, evidence=self.evidence(history))
@@ -112,6 +128,7 @@ class Violations:
         return Evidence(tuple(notes), tuple(sorted(shown, key=lambda bar: bar.start)), history.started)
 
     def _periods(self, faults: Sequence[FaultPeriod]) -> list[_ViolationPeriod]:
+        """Join the seconds of one kind and node that are at most `_PERIOD_GAP_S` apart; the earliest period first."""
         periods: list[_ViolationPeriod] = []
         last_group = None
         for (*group, _), as_read in sorted(self._seconds.items()):
@@ -125,7 +142,12 @@ class Violations:
 
 
 def _as_acknowledged(period: _ViolationPeriod, faults: Sequence[FaultPeriod]) -> _ViolationPeriod:
-    """Date responses that were read after their node was killed or paused by that fault: they were sent before it."""
+    """Return the period with the times at which the node can have acknowledged its writes.
+
+    A write's end is when the client read the response, which can be after the node was killed or paused. If n1 is
+    killed at 10.00 s and its response is read at 10.05 s, n1 has sent that response before the kill. So the write is
+    dated 10.00 s, and the evidence does not say that a dead node acknowledged it.
+    """
     if period.breach is Breach.PHANTOM:
         return period
     start = period.start
@@ -139,7 +161,11 @@ def _as_acknowledged(period: _ViolationPeriod, faults: Sequence[FaultPeriod]) ->
 
 
 def _possible_causes(history: RunHistory, since: float) -> list[Bar]:
-    """Return the faults that were in effect since this time or, without any, the losses of a leader."""
+    """Return the faults that were in effect at ``since`` or later; if there are none, the losses of a leader.
+
+    ``history.faults`` also has the steps that undo a fault, such as a restart. A fault lasts until the next such step
+    on its node, or else until the end of the load.
+    """
     causes = []
     for place, fault in enumerate(history.faults):
         later = history.faults[place:]
@@ -172,7 +198,8 @@ def _period_bar(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHis
 def _period_note(
     period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory, already_listed: list[Bar]
 ) -> str:
-    """``already_listed``: the causes of the note before, which are not repeated."""
+    """Describe a period and its possible causes. ``already_listed`` are the causes of the note before; the same list
+    is not repeated."""
     suspects = _causes_since(period, causes)
     texts = _cause_texts(suspects, history)
     listed = ", ".join(texts[:_MAX_FAULTS_IN_PERIOD_NOTE])
@@ -205,6 +232,11 @@ def _cause_texts(causes: Sequence[Bar], history: RunHistory) -> list[str]:
 
 
 def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:
+    """Say how long before or after the cause the period's last write got its response.
+
+    If n1 is killed at 10.0 s, is restarted at 10.1 s and acknowledges a write at 10.52 s, the time counts from the
+    restart: "0.42 s after the restart". A gap of exactly 0 comes from `_as_acknowledged`, and means "just before".
+    """
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.end

@@ -13,6 +13,8 @@ CHECK = "durability"
 
 
 class WritesReadBack(Statement, frozen=True):
+    """What the durability check found, in the form that is saved with a run and put into words."""
+
     kind = "durability"
     model_field = "verification"
     verification: Verification
@@ -35,6 +37,11 @@ class WritesReadBack(Statement, frozen=True):
 
 
 def durability_finding(verification: Verification) -> Finding:
+    """Return the check's finding. A violation fails it, however little was read.
+
+    A conclusive read-back only warns if a key was right only when read again, a node was left out, or reads of a key
+    kept failing. A read-back that did not take place, as with ``--verify off``, also warns, and has no metrics.
+    """
     v = verification
     statement = WritesReadBack(verification)
     if v.failed:
@@ -73,6 +80,7 @@ def _kinds_of_lost_writes(result: Verification) -> str:
 
 
 def _saved_word(result: Verification) -> Reason:
+    """Return the short exit reason of a failed check, as saved files spell it. It names the gravest violation."""
     found = [
         (result.lost - result.unreadable, "write", "lost"),
         (result.unreadable, "write", "unreadable"),

@@ -1,4 +1,5 @@
-"""A batch of keys to verify; `slices` makes these from the log."""
+"""`KeySlice`: a batch of keys to verify. `slices` makes the batches from the log, and `node_reader` fills in what the
+nodes return."""
 
 from __future__ import annotations
 
@@ -18,10 +19,12 @@ class KeySlice(msgspec.Struct, frozen=True):
     """An estimate for the whole namespace, not only this slice."""
     expectations: dict[str, KeyExpectation] = msgspec.field(default_factory=dict)
     digests_by_node: dict[str, dict[str, int]] = msgspec.field(default_factory=dict)
-    """The digests (hashes) of the values last read, by node and key."""
+    """What each node last returned, by node and key: the result of ``digest_of``, `NO_VALUE` for an absent key, or a
+    negative number for a failed read (see `rules`)."""
     errors: dict[str, dict[str, str]] = msgspec.field(default_factory=dict)
     """The text of the latest error of each failed read, by key and node."""
     digest_of: Callable[[str], int] = value_digest
+    """Reduces a value to the number that is compared: a hash or, for a compare-and-swap counter, the count itself."""
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
         """Return, by node, the digest of the value that each of ``nodes`` returned for the key."""

@@ -1,6 +1,10 @@
 """Finds late phantoms: refused writes that appear on the cluster after their run was verified. Verification checks at
 the end of a run that no refused write was applied. Such a write may still arrive later, so it is read again before its
-data is removed, at the latest when the program ends."""
+data is removed, at the latest when the program ends.
+
+The session hands each verified run to `RefusedWrites.add_run`, which keeps only the refused writes, and calls
+`RefusedWrites.reread` at those moments. No node is waited for: a refused value on any one node is proof.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,8 @@ from confman_tui.history.write_verdict import Breach, BrokenKey
 
 
 class LatePhantomResult(msgspec.Struct):
-    """The result of rereading ``write_count`` refused writes, of which ``read_count`` could be read."""
+    """The result of rereading ``write_count`` refused writes, of which ``read_count`` could be read. Once a namespace
+    has been read, several writes to one of its keys count as one."""
 
     write_count: int = 0
     read_count: int = 0
@@ -60,7 +65,8 @@ class RefusedWrites:
     ) -> None:
         """Add a run's refused writes, whose values must all differ. ``run`` is the name under which its phantoms are
         reported. ``entries_before`` is the cluster's key count before the run. ``phantoms`` has the ``namespace/key``
-        of the phantoms that are already known. ``warmup_keys`` are left out, since their values may repeat."""
+        of the phantoms that are already known. ``warmup_keys`` are left out: their values may repeat, so a refused
+        value could also come from a write that succeeded."""
         self._known_phantoms |= set(phantoms)
         self._payload_bytes = max(self._payload_bytes, payload_bytes)
         self._max_cluster_keys = max(self._max_cluster_keys, entries_before + log.read_back_write_count())
@@ -96,6 +102,7 @@ class RefusedWrites:
             progress(done, result.write_count)
 
         reader.on_keys_read = report_progress
+        # An estimate of each namespace's other keys, which decides between a listing and single reads.
         others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
             keys = 0
@@ -129,11 +136,13 @@ class RefusedWrites:
                 result.wrong_nodes_by_run.setdefault(run, set()).update(wrong)
                 if run not in result.first_key_by_run:
                     result.first_key_by_run[run] = self._violating_key(key_slice, key, all_nodes, wrong)
+            # A key counts as read if every node that is still being read has responded, and there is such a node.
             result.read_count += bool(states) and all(node in states for node in reader.nodes)
 
     def _violating_key(
         self, key_slice: KeySlice, key: str, nodes: Sequence[str], wrong: tuple[str, ...]
     ) -> ViolatingKey:
+        """Return the data for a late phantom's example, with the refused write whose value the first wrong node has."""
         digests = key_slice.digests_of(key, key_slice.digests_by_node)
         writes = writes_to_key_of(key_slice.expectations[key].write, self._log)
         applied = next(write for write in writes if write.value == digests[wrong[0]])

@@ -1,6 +1,10 @@
 """Reads the value digests (hashes) of written keys from the nodes, by listing a namespace or key by key, whichever is
-cheaper. After an error, a read of another key shows whether the key or the node is at fault. A node that serves
-nothing in its time is dropped, and the stop event ends all reading promptly."""
+cheaper. For compare-and-swap counters, the "digest" is the count (see `KeySlice.digest_of`).
+
+After an error, a read of another key shows whether the key or the node is at fault. A node that serves nothing for as
+long as `patience` allows is *dropped*: it is not read again, and counts as unread. The stop event ends all reading
+promptly.
+"""
 
 from __future__ import annotations
 
@@ -35,14 +39,18 @@ KEYS_PER_PROGRESS_REPORT = 50
 _ATTEMPTS = 6
 _SLOWER_NODES_REPORT_INTERVAL_S = 3.0
 _UNUSED_KEY = "key-none"
+"""A key that nobody writes. A node that can report it as absent serves reads."""
 _SERVER_ERRORS = (NoLeaderError, NotReplicatedError, RejectedError)
-"""The errors with which a node itself says that it can't return a key. A refusal of the client is none of them."""
+"""The errors with which a node itself says that it can't return a key. A throttled or denied read is not such an
+error: it says nothing about the data."""
 _MAX_UNANSWERED_READS = 2 * CONCURRENCY
 """A node is dropped after leaving this many reads of single keys unanswered, because each may take several timeouts."""
 _T = TypeVar("_T")
 
 
 class EntryReader(Protocol):
+    """The requests that the read-back needs of a client."""
+
     def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]: ...
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
@@ -62,6 +70,8 @@ class _ReadFailedError(Exception):
 
 
 class NodeReader:
+    """Fills a `KeySlice` with what each node returns. ``nodes`` shrinks as nodes are dropped."""
+
     def __init__(
         self,
         client: EntryReader,
@@ -102,7 +112,8 @@ class NodeReader:
         return await self.reread([key_slice])
 
     async def reread(self, key_slices: Collection[KeySlice]) -> dict[str, str] | None:
-        """Read wrong keys again while their nodes have time. Return why each lagging node lags; None if aborted."""
+        """Read the wrong keys again for as long as `Patience` waits for their nodes. Return the nodes that still lag,
+        each with the reason; None if the reading was aborted."""
 
         def wrong_nodes() -> set[str]:
             return {node for node in self.nodes if any(part.mismatched_keys(node) for part in key_slices)}
@@ -135,7 +146,8 @@ class NodeReader:
         self, key_slice: KeySlice, node: str, keys: Collection[str], digests: dict[str, int]
     ) -> set[str]:
         """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
-        # Maps to our own string of each key: those of every node's listing would take a quarter of a slice's memory.
+        # Each key maps to itself, so that `digests` reuses the slice's string. Keeping the equal strings from every
+        # node's listing would take a quarter of a slice's memory.
         absent = {key: key for key in keys}
         found = 0
         async with aclosing(self._client.each_entry(node, key_slice.namespace)) as entries:
@@ -178,8 +190,19 @@ class NodeReader:
             self.on_keys_read(key_count if is_first_node else 0)
 
     async def _with_retries(self, node: str, key_slice: KeySlice, read: Callable[[], Awaitable[_T]]) -> _T:
-        """Repeat a read until it succeeds. Raises _ReadFailedError if the node served another key both before and after
-        a failed attempt, which an election does not explain, and _ReadAbortedError if the node serves nothing."""
+        """Repeat a read until it succeeds, or until it is clear whether the key or the node is at fault.
+
+        After a failed attempt, a read of `_UNUSED_KEY` shows whether the node serves other keys.
+
+        - The key is at fault: n1 answers 503 for key-3, whose blob is missing, but serves the other key. Once is no
+          proof, since an election may have ended between the two reads. So key-3 is tried again at once. If it fails
+          again, and n1 again serves the other key, this raises _ReadFailedError.
+        - The node is at fault: n1 has no leader, and fails both reads. The read is repeated after pauses. From the
+          sixth attempt on, n1 is dropped unless it still has time to recover. An error that waiting does not fix, such
+          as a 403, drops n1 at once.
+
+        Raises _ReadAbortedError once the node is dropped, also by a concurrent read, or the user has stopped.
+        """
         served_before = False
         for attempt in count(1):
             if self._stop.is_set() or node not in self.nodes:
@@ -200,15 +223,21 @@ class NodeReader:
         raise _ReadAbortedError
 
     async def _drop_unless_recovering(self, node: str, error: ClusterError) -> None:
+        """Drop a node that serves nothing, unless its error may pass and the node still has time to recover."""
         may_serve_later = isinstance(error, RETRYABLE) and self._unanswered_reads[node] < _MAX_UNANSWERED_READS
         if may_serve_later and await self._patience.is_recovering(node):
             return
+        # A concurrent read may have dropped the node already. After a stop, the node has not had its time.
         if node in self.nodes and not self._stop.is_set():
             self.nodes.remove(node)
             self.unreadable[node] = str(error)
 
     def _may_concern_one_key(self, node: str, error: ClusterError, is_last_attempt: bool) -> bool:
-        """Return whether to try another key. A node that did not respond is spared that until the last attempt."""
+        """Return whether to find out, by reading another key, if the node serves at all.
+
+        If the node did not respond, that read would probably wait for a timeout too, so it is put off until the last
+        attempt. After `_MAX_UNANSWERED_READS` keys without a response, the node is at fault whatever else it serves.
+        """
         if isinstance(error, UnreachableError):
             return is_last_attempt and self._unanswered_reads[node] < _MAX_UNANSWERED_READS
         return True

@@ -1,16 +1,18 @@
 """The one rule for the end of a run: read every node until it has the expected data, or its time is over.
 
-Keys, counters and the run's claim all go through `Patience.reread`. A wrong response proves nothing by itself, because
-the node may still be applying its log. So how long it is read again, and what its last response means, depends on the
-node's `CatchUp`:
+Three checks read data back through `Patience.reread`: those of the written keys, of the compare-and-swap counters, and
+of the *claim* (the key with which this program marks a data set as its own). A wrong response proves nothing by itself,
+because the node may still be applying its log. So how long the node is read again, and what its last response means,
+depends on the node's `CatchUp`:
 
+    CatchUp      what is known of the node                     read again for
     CONFIRMED    its applied index has reached the cluster's   5 s                   then the response counts
     UNCONFIRMED  it follows the leader; no index says more     its time to recover   then the response counts
     BEHIND       its status or its index shows that it lags    its time to recover   then it proves nothing
 
 Invariants:
 
-- A node that has the expected data is not waited for, and neither is one that can't return, such as one we left down.
+- A node that has the expected data is not waited for, nor is a node that can't return, as when we left it down.
 - Time belongs to the node, not to a check. The time to recover (``--wait``) runs from the end of the load, so whatever
   has waited since then has used it up. Only a node that falls behind during the read-back counts from that moment.
 - A wrong response counts only if it was read again after the node's time was over, and the node had by then been in
@@ -43,6 +45,8 @@ _SUSPENDED_AFTER_S = 1.0
 
 
 class CatchUp(Enum):
+    """What is known of whether a node has applied the run's writes. See the table in the module's docstring."""
+
     CONFIRMED = auto()
     UNCONFIRMED = auto()
     BEHIND = auto()
@@ -50,13 +54,15 @@ class CatchUp(Enum):
 
 @dataclass(frozen=True, slots=True)
 class NodeStanding:
+    """How far a node has caught up at this moment and, if it is behind, whether to wait for it."""
+
     catch_up: CatchUp
     why_behind: str = ""
     """Such as ``not ready for 30 s``."""
     may_recover: bool = True
     """False if waiting is pointless, as for a node that we left down."""
     behind_s: float = inf
-    """For how long it has been behind, if it is known to have been in step before."""
+    """For how long the node has been behind; infinite unless it is known to have been in step before."""
 
 
 class CatchUpStatus:
@@ -95,6 +101,7 @@ class Patience:
         """The nodes that served nothing in their time, each with its last error. No later check tries them."""
         self.status = status
         self._failing: dict[str, float] = {}
+        """The seconds left to each node that is waited for because it serves no reads. Only for display."""
         self._wait_s = wait_s
         self._reread_s = reread_s
         self._suspended_s = 0.0
@@ -108,7 +115,7 @@ class Patience:
         self._recover_by |= dict.fromkeys(nodes, self._now())
 
     async def wait_until_ready(self) -> dict[str, NodeStanding]:
-        """Wait for the nodes that should not be read yet, and return those that remain so."""
+        """Wait for the nodes that are too far behind to be read. Return the nodes that still are when the wait ends."""
         unready = await self.status.unready_nodes()
         while not self.stop.is_set():
             for node in unready:
@@ -124,8 +131,12 @@ class Patience:
     async def reread(
         self, wrong_nodes: Callable[[], set[str]], read_again: Callable[[Collection[str]], Awaitable[None]]
     ) -> dict[str, str] | None:
-        """Read the wrong nodes again until each is right or out of time. Return those whose wrong data proves nothing,
-        each with the reason; None after a stop."""
+        """Read the nodes with wrong data again, until each is right or out of time.
+
+        ``wrong_nodes`` returns the nodes whose latest responses are wrong, and ``read_again`` renews those responses.
+        Returns the nodes that are still behind, each with the reason: their wrong data proves nothing. Returns None
+        after a stop.
+        """
         pauses = chain(RETRY_DELAYS_S, repeat(RETRY_DELAYS_S[-1]))
         self._failing = {}
         decided = set[str]()
@@ -148,7 +159,10 @@ class Patience:
         return None if self.stop.is_set() else behind
 
     async def is_recovering(self, node: str) -> bool:
-        """Return whether to keep trying a node that has served no read for some seconds."""
+        """Return whether to keep trying a node that has served no read for some seconds.
+
+        A node that is replaying its log gets its time to recover. A confirmed node has nothing left to replay.
+        """
         standings = await self._standings([node])
         left = self._seconds_left(standings)
         if not left or standings[node].catch_up is CatchUp.CONFIRMED:
@@ -167,12 +181,13 @@ class Patience:
             return {}
 
     def _seconds_left(self, standings: Mapping[str, NodeStanding]) -> dict[str, float]:
-        """Return the time of the nodes that have any left."""
+        """Return the seconds until each node's deadline, without the nodes whose deadline has passed."""
         deadlines = {node: self._deadline(node, standing) for node, standing in standings.items()}
         now = self._now()
         return {node: deadline - now for node, deadline in deadlines.items() if deadline > now}
 
     def _deadline(self, node: str, standing: NodeStanding) -> float:
+        """Return until when the node is read again, by the table in the module's docstring. Starts its timers."""
         now = self._now()
         if standing.catch_up is CatchUp.BEHIND:
             # Its time in step with the leader begins again once it is back.
@@ -186,11 +201,15 @@ class Patience:
         return max(in_step_until, self._begin_recovery(node, self._load_ended_at))
 
     def _begin_recovery(self, node: str, since: float) -> float:
-        """Return when the node's time to recover ends. Only the first call for a node decides that."""
+        """Return when the node's time to recover ends. Only the first call for a node decides that.
+
+        If earlier waits have used that time up, the node still gets 5 s from now, or ``--wait`` if that is shorter.
+        """
         at_least_until = self._now() + min(self._reread_s, self._wait_s)
         return self._recover_by.setdefault(node, max(since + self._wait_s, at_least_until))
 
     def _now(self) -> float:
+        """Return the loop's time, less the time in which this program was suspended."""
         return asyncio.get_running_loop().time() - self._suspended_s
 
     async def _sleep(self, seconds: float) -> None:

@@ -26,9 +26,12 @@ HEALED = 2
 def read_back_operations(
     namespace: str, key: str, values: Mapping[str, int], behind: Collection[str], healed: bool, at: float
 ) -> Iterator[Operation]:
-    """Yield the `Kind.VERIFY` operations of a key, given a hash of its value on each node (``values``). Nodes that
-    agree share one operation, with their URLs joined by spaces. ``behind`` and ``healed`` set `BEHIND` and `HEALED`.
-    An `ERROR_RESPONSE` becomes a failed operation."""
+    """Yield the `Kind.VERIFY` operations of a key, given what each node returned.
+
+    ``values`` has a hash of the value by node or, for a compare-and-swap counter, the count. Nodes that agree share one
+    operation, with their URLs joined by spaces. ``behind`` and ``healed`` set `BEHIND` and `HEALED`. An
+    `ERROR_RESPONSE` becomes a failed operation.
+    """
     nodes_by_response: dict[tuple[int, int], list[str]] = {}
     for node, value in values.items():
         flags = HEALED if healed else 0
@@ -57,6 +60,7 @@ def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Ope
 def verify_again(log: OperationLog, recorded: Verification, violations: Violations) -> Verification:
     """Repeat the verification from a complete log. ``recorded`` supplies only what the log lacks: the nodes and keys
     that could not be read, and phantoms that appeared after the run was saved."""
+    # A majority depends only on the number of configured nodes; the log lacks the names of the unread nodes.
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
     for expectation, reads in read_back_keys(log):
         digests = {}

@@ -1,5 +1,15 @@
 """Reads written keys back from each member's own copy, in systems whose followers forward reads (Consul), and
-in plug-ins that offer such a read."""
+in plug-ins that offer such a read.
+
+If a follower passes a read on to the leader, reading three nodes shows the leader's copy three times, and a follower
+that has lost a write goes unnoticed. What can be done about that depends on the system:
+
+- Confman and etcd: each node serves an ordinary read from its own copy.
+- Consul, and a plug-in that can read a node's own copy: that read is used. It does not wait for the node to catch up,
+  so the caller compares the applied indexes first.
+- A plug-in whose store serves only on its leader: every read goes to the leader.
+- Any other plug-in, such as Vault: each node gets ordinary reads, and it is not known whose copy they return.
+"""
 
 from __future__ import annotations
 
@@ -28,6 +38,7 @@ class ReplicaReader:
         self.key_by_key = client.key_by_key
         """Whether keys must be read one at a time instead of by listing."""
         self._local: set[str] = set()
+        """The nodes from which their own copy is requested."""
         system = client.system
         self._is_plugin_with_copies = isinstance(system, PluginSystem) and system.reads_own_copies
         self.reads_leader_only = system.facts.leader_only and not self._is_plugin_with_copies
@@ -41,7 +52,7 @@ class ReplicaReader:
         responses = await asyncio.gather(*map(self._request_indexes_of, nodes))
         reports = {node: report for node, report in zip(nodes, responses, strict=True) if report is not None}
         for node, report in reports.items():
-            # A client agent has neither an index nor data, and is read through the leader.
+            # A Consul client agent has neither an index nor data, and is read through the leader.
             if self._is_plugin_with_copies or (self.copies_may_lag and report.applied_index is not None):
                 self._local.add(node)
         return reports

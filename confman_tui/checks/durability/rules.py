@@ -10,7 +10,8 @@ may lack it too. With b = 0, it is *not caught up* if lagging nodes lack it, whi
 *durable* if g >= m, and *unproven* if g < m.
 
 A node that answers the read of a key with an error, while it serves other keys, counts in neither g nor b. If all
-nodes have caught up, were read, and some answer so while g = 0, the write is *unreadable*, which counts as lost.
+nodes have caught up and were read, and g = 0 although b < m, such errors hide the write on the remaining nodes. It is
+then *unreadable*, which counts as lost.
 
 So lost, diverged and phantom writes count however few nodes were read, while *durable* needs a majority. On a lagging
 node a missing write proves nothing, but a present write does.
@@ -63,6 +64,9 @@ class KeyExpectation:
     that no later acknowledged write (started after its end) replaced, or of an indeterminate write, which may have
     happened at any time. These are the linearizable histories of a register, except for the order of concurrent writes.
     A delete is a write of `NO_VALUE`, and seeding is an acknowledged write before all others.
+
+    A digest is a value's hash. For a compare-and-swap counter, whose expectation `confman_tui.checks.counters` builds,
+    it is the count itself.
     """
 
     outcome: WriteOutcome
@@ -86,7 +90,11 @@ class KeyExpectation:
         return self.outcome is WriteOutcome.ACKNOWLEDGED
 
     def violated_by(self, digest: int) -> bool:
-        """Return whether a read failed, or returned something that an acknowledged write rules out."""
+        """Return whether a read failed, or returned something that an acknowledged write rules out.
+
+        Such a key is worth reading again. The phantom of a key without an acknowledged write is not: waiting can't
+        excuse it.
+        """
         return digest < 0 or (self.must_exist and digest not in self.allowed)
 
     def classify(self, digest: int | None) -> KeyState:
@@ -106,6 +114,11 @@ class KeyExpectation:
 
 
 def expectation_of(writes: Iterable[Operation]) -> KeyExpectation:
+    """Return what a key may hold after these writes to it, which must be at least one.
+
+    Example: "a" is indeterminate, then "b" and "c" are acknowledged one after the other, and "d" is refused. The key
+    may hold "c", or "a", which may have arrived last. "b" means that "c" was lost, and "d" is a phantom.
+    """
     every = tuple(writes)
     acknowledged = [write for write in every if write.outcome is WriteOutcome.ACKNOWLEDGED]
     # A write that ended before another acknowledged one began has certainly been replaced.
@@ -145,7 +158,7 @@ def write_fate(node_count: int, node_states: Mapping[str, KeyState], lagging_nod
     wrong = len(bad) - bad.count(KeyState.ERROR)
     if wrong >= quorum_of(node_count):
         return WriteFate.LOST
-    if len(bad) == node_count:
+    if len(bad) == node_count:  # no node has the value, and those that don't count as wrong answer with errors
         return WriteFate.UNREADABLE
     if wrong:
         return WriteFate.DIVERGED
@@ -263,9 +276,15 @@ class VerificationCounts(msgspec.Struct):
         digests: Mapping[str, int] | None = None,
         errors: Mapping[str, str] | None = None,
     ) -> WriteFate | None:
-        """Count one key by its last state on each node that was read. ``behind`` are the lagging nodes;
+        """Count one key by its last state on each node that was read. ``behind`` are the lagging nodes.
+
         ``healed``: the key was wrong on a node at first. ``digests`` and ``errors`` are the nodes' last responses, for
-        the example of a violation. Returns None unless a write to the key was acknowledged."""
+        the example of a violation. Returns the fate of the key's acknowledged write, or None if it has none.
+
+        A key can break two rules at once. If "a" is refused, "b" is acknowledged and every node has "a", the key counts
+        as both lost and a phantom, and is listed as lost. A seeded key with a refused value counts only as a phantom,
+        and has no fate: the refused write explains why the seeded value is gone.
+        """
         self.checked += 1
         self.untouched += expected.is_untouched
         self.seeded += expected.write.kind is Kind.SEED
@@ -291,6 +310,7 @@ class VerificationCounts(msgspec.Struct):
         if breach is not None:
             write = write_kind_of(breach, shown)
             broken = broken_key(namespace, key, breach, self.configured_nodes, node_states, behind, write)
+            # A seeded key has a second allowed value only if a later write or delete is indeterminate.
             self._count_violation(broken, shown, was_interrupted=write is WriteKind.SEED and len(expected.allowed) > 1)
             wrong = wrong_nodes(breach, node_states, behind)
             nodes = self.configured_nodes

@@ -34,7 +34,10 @@ async def iterate_cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]
 
 
 def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
-    """Pick up to ``sample`` acknowledged writes and as many others at random; return their positions by namespace."""
+    """Pick up to ``sample`` acknowledged writes and as many others at random; return their positions by namespace.
+
+    This is reservoir sampling, with one reservoir for the acknowledged writes and one for the others.
+    """
     rng = random.Random()
     reservoirs: tuple[list[tuple[str, int]], list[tuple[str, int]]] = ([], [])
     met = [0, 0]
@@ -62,7 +65,15 @@ async def slices_of(
 ) -> AsyncGenerator[KeySlice, None]:
     """Yield a namespace's keys in slices of at most `MAX_SLICE_KEYS`, which bounds memory use. ``sampled_positions``
     comes from `sample_writes` (None: all writes). ``unlogged_key_count`` estimates the keys that the log lacks.
-    The keys of ``seeds`` are always included."""
+
+    Each key is in exactly one slice, with all of its writes that matter, because they decide together what it may hold:
+
+    - A key that was written once, as most are, is streamed from the log.
+    - A key that was written several times has its writes collected beforehand. If the sample picked only the first
+      write of "a" and then "b", the key must still hold "b".
+    - A key of ``seeds`` is always included, whatever the sample, with its seeding as the first write. The seeded keys
+      that the run did not write are added to the last slice, even beyond its limit.
+    """
     untouched = dict(seeds or {})
     several, repeats = await _rewritten_keys(log, namespace)
     key_slice = KeySlice(namespace, unlogged_key_count + log.read_back_write_count(namespace) - repeats)
@@ -73,6 +84,7 @@ async def slices_of(
             async for place, write in iterate_cooperatively(enumerate(log.writes(namespace)))
             if place in sampled_positions
         }
+    # [] stands for a write that is in `several`. It is not filtered out, so that the event loop gets its turns.
     once = ([] if write.key in several else [write] for write in log.writes(namespace))
     async for writes in iterate_cooperatively(chain(several.values(), once)):
         if writes and (seed := untouched.pop(writes[0].key, None)) is not None:
@@ -103,7 +115,7 @@ async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, 
             bitmap[place >> 3] |= mask
     del bitmap
     found: dict[str, list[Operation]] = {key: [] for key in again}
-    repeats = -len(again)
+    repeats = -len(again)  # the first write of each key is no overwrite
     async for write in iterate_cooperatively(log.writes(namespace) if again else ()):
         if (writes := found.get(write.key)) is not None:
             repeats += 1

@@ -1,5 +1,9 @@
 """Reads a run's writes back from all responding nodes, and counts the results. The package's docstring has the model.
 
+`verify` is called at the end of a run, and after a restart of the cluster. It makes two passes. The first reads every
+key, and counts the keys that are right on all nodes. The others are *mismatched*: the second pass reads them again
+while their nodes may still catch up, and then counts them.
+
 An indeterminate write that any node has counts as recovered. A refused write that any node has is called a phantom.
 """
 
@@ -56,8 +60,9 @@ async def verify(
     A namespace is read with one listing, but key by key if few keys are needed, the listing would exceed 256 MB, or
     values have 64 KB or more. ``payload_bytes`` and ``entries_before`` (keys not in ``log``) inform that choice.
 
-    Without the run's ``patience``, all nodes count as caught up and get ``reread_s``. ``skipped_nodes`` lists the other
-    nodes. ``phantoms`` receives each phantom's ``namespace/key``, and ``violations`` each violated write.
+    Without the run's ``patience``, all nodes count as caught up and get ``reread_s``. ``skipped_nodes`` are the
+    configured nodes that are not in ``nodes``; a majority is counted with them. ``phantoms`` receives each phantom's
+    ``namespace/key``, and ``violations`` each violated write.
     With ``has_other_members``, some members have no endpoint, so a key that no node returns may still be readable.
     """
     begun = clock()
@@ -105,7 +110,7 @@ class _ReadBack:
         self.total_writes = 0
         self.has_other_members = False
         self._example_error = (0, "")
-        """Of the key that the most nodes fail to return: their number, and the key with one's error."""
+        """For the key that the most nodes fail to return: (the number of those nodes, the key and one node's error)."""
         self._keys_with_errors = 0
         self._reader = reader
         self._skipped_nodes = skipped_nodes
@@ -183,9 +188,11 @@ class _ReadBack:
             expected = key_slice.expectations[key]
             observed = key_slice.digests_of(key, self._reader.nodes)
             wrong = [node for node, digest in observed.items() if expected.violated_by(digest)]
+            # A key stays unchecked if every node was dropped, or if a stop cut short the time to get it right.
             if not observed or (wrong and was_stopped):
                 continue
             self._lagging.update({node: behind[node] for node in wrong if node in behind})
+            # A key has not healed if it only looks right because the wrong node was dropped.
             healed = not wrong and any(node in observed for node in wrong_at_first)
             self._count_key(key_slice, key, observed, behind, healed=healed)
         self._report_progress(self._keys_read)
@@ -213,7 +220,11 @@ class _ReadBack:
 
     def _note_errors(self, key_slice: KeySlice, key: str, digests: Mapping[str, int]) -> dict[str, int]:
         """Remember a key that a node still fails to return, and return the digests without the failures that prove
-        nothing."""
+        nothing.
+
+        A timeout or a denied read never proves anything. A node's own error can show that a write is unreadable, but
+        not if the cluster has members without an endpoint: one of those may still return the key.
+        """
         if failing := [node for node, digest in digests.items() if digest < 0]:
             self._keys_with_errors += 1
             if len(failing) > self._example_error[0]:
@@ -254,6 +265,11 @@ class _ReadBack:
         return max(0, self.total_writes - self.counts.checked) if self._reader.aborted else 0
 
     def _result_notes(self, result: Verification) -> list[str]:
+        """Return the phrases of `Verification.note`: each says what the read-back could not check, and why.
+
+        A node that was skipped or lagged is named under "checked without", and a node that was dropped while being read
+        gets its error. Writes stay unread after a stop or when all nodes were dropped, and only one of the two is said.
+        """
         notes = list[str]()
         reader = self._reader
         checked = self.counts.checked
