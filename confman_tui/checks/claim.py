@@ -1,4 +1,10 @@
-"""Checks that the run's claim on its tier has lasted. Missing keys are excused only on evidence of who removed them."""
+"""Checks that the run's claim on its tier has lasted. Missing keys are excused only on evidence of who removed them.
+
+A *tier* is the set of namespaces that a run writes to. The *claim* is a key that keeps other copies of this program out
+of the tier, because their cleanup would look like lost writes. If the claim disappears, the run's other keys may have
+been removed with it. With evidence of that, the checks of keys are inconclusive instead of failed. Without evidence,
+the claim is itself an acknowledged write that the cluster has lost.
+"""
 
 from __future__ import annotations
 
@@ -86,7 +92,8 @@ def claim_finding(taken_by: str, *, is_marked: bool = False, has_expired: bool =
 
 
 def missed_claim_finding(found: Statement, *, is_loss_reported: bool) -> Finding:
-    """A missed claim only warns if another finding fails the run for lost writes (``is_loss_reported``)."""
+    """Return the finding on a claim that disappeared without an excuse; ``found`` is the result of `read_claim_back`.
+    It is only a warning if another finding already fails the run for lost writes (``is_loss_reported``)."""
     if is_loss_reported:
         return Finding.of_check(CHECK, FindingStatus.WARNING, found)
     status = FindingStatus.INCONCLUSIVE if isinstance(found, ClaimUndecided) else FindingStatus.FAILED
@@ -94,7 +101,8 @@ def missed_claim_finding(found: Statement, *, is_loss_reported: bool) -> Finding
 
 
 async def read_claim_back(reader: NodeReader, write: Operation, node_count: int) -> Statement | None:
-    """Decide a claim that a read has missed, like any other acknowledged ``write``. Return None if it is there."""
+    """Read the claim back from every node, after one read did not find it. ``write`` stored the claim, and is checked
+    like any other acknowledged write. Return None if the claim is there after all."""
     expected = expectation_of([write])
     claim = KeySlice(write.namespace, 1, {write.key: expected})
     behind = await reader.read_until_expected(claim)
@@ -122,7 +130,8 @@ def were_keys_removed(findings: Iterable[Finding]) -> bool:
 
 
 def without_losses(verification: Verification, *, expired: bool = False) -> Verification:
-    """Count the missing and different writes as not read back. No removal explains a phantom, so those stay."""
+    """Count the lost and diverged writes as not read back, for a run whose keys were removed or have expired. Phantoms
+    (rejected writes that are present) remain violations, since no removal explains them."""
     v = verification
     if not (missing := v.lost + v.diverged):
         return v
@@ -135,6 +144,7 @@ def without_losses(verification: Verification, *, expired: bool = False) -> Veri
 
 
 def is_accusation(finding: Finding) -> bool:
+    """Return whether the finding blames the cluster for something that removed keys could explain."""
     return finding.check in _CHECKS_OF_KEYS and finding.status in (FindingStatus.FAILED, FindingStatus.WARNING)
 
 

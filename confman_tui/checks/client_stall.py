@@ -27,12 +27,12 @@ class ClientStall(NamedTuple):
 
     @property
     def is_negligible(self) -> bool:
-        """Whether it is only the run's slowest request. People are not told of it; JSON and thresholds have it. A stall
-        whose end was not seen may have been long."""
+        """Whether the stall is only the run's slowest request. Such a stall is not shown, but JSON and thresholds have
+        it. A stall whose end was not seen is never negligible, since it may have been long."""
         return self.seconds < MIN_DOWNTIME_S and not (self.users or self.is_lower_bound)
 
     def outlasts(self, downtime_s: float) -> bool:
-        """Return whether it is so much longer that this write downtime does not stand for what clients felt."""
+        """Return whether the stall is so much longer than the write downtime that the downtime understates it."""
         return self.seconds > downtime_s + LONG_STALL_EXCESS_S
 
     @property
@@ -79,7 +79,7 @@ def stall_around(election: Election) -> ClientStall | None:
 
 
 def own_stall_of(election: Election) -> ClientStall | None:
-    """Return the stall that began with the election."""
+    """Return the election's stall; None if it is not measured yet, or only overlaps the election."""
     return None if election.has_others_stall else stall_around(election)
 
 
@@ -90,7 +90,7 @@ def longest_stall(stalls: Iterable[ClientStall | None]) -> ClientStall | None:
 
 
 def with_users_of_its_election(stall: ClientStall, elections: Iterable[Election]) -> ClientStall:
-    """Return a run's longest stall as its election shows it, if it began with one.
+    """Return a run's longest stall. If that began with an election, take the number of users from the election.
 
     A run counts the users of all its stalls. If 6 users waited for 7 s after a kill, and 4 others for 1 s later, that
     is "7 s (10 users)", beside "7 s (6 users)" in the election's view.

@@ -1,9 +1,10 @@
 """Checks counters that were incremented by compare-and-swap.
 
-A swap writes the count that it expects, plus one. So every count from 1 to a counter's final value was written by
-exactly one swap, which was acknowledged or is indeterminate. An update is *lost* if two acknowledged swaps wrote the
-same count, or if the final value is below an acknowledged one. It is *doubled* if a count has no swap that may have
-written it: a swap was applied twice, or was applied although the client saw a conflict or a failure and retried.
+A counter is a key whose value is a count. In the log, a swap's ``value`` is the count that it writes: the count that it
+expects, plus one. So every count from 1 to a counter's final value was written by exactly one swap, which was
+acknowledged or is indeterminate. An update is *lost* if two acknowledged swaps wrote the same count, or if the final
+value is below an acknowledged one. It is *doubled* if a count has no swap that may have written it: a swap was applied
+twice, or was applied although the client saw a conflict or a failure and retried.
 
 The final value is wrong only if a majority of the nodes is. A counter has *diverged* if fewer nodes are wrong, although
 they have caught up. `confman_tui.session.running.read_back.counter_reads` reads the nodes.
@@ -53,7 +54,10 @@ def parse_count(text: str) -> int:
 
 
 def expected_counts(log: OperationLog) -> dict[str, KeyExpectation]:
-    """Return the counts that each counter may end with: its highest acknowledged one, or a higher indeterminate one."""
+    """Return the counts that each counter may end with: its highest acknowledged one, or a higher indeterminate one.
+
+    The digests of these `KeyExpectation` objects are plain counts, not hashes.
+    """
     highest: dict[str, Operation] = {}
     indeterminate = defaultdict[str, set[int]](set)
     for swap in log.of_kinds(Kind.CAS):
@@ -71,7 +75,16 @@ def expected_counts(log: OperationLog) -> dict[str, KeyExpectation]:
 
 
 def diverged_counters(log: OperationLog, namespace: str, finals: Mapping[str, int]) -> dict[str, dict[str, int]]:
-    """Return the counts on the wrong nodes of each diverged counter, by key and node."""
+    """Return the counts on the wrong nodes of each diverged counter, by key and node. ``finals`` has the count that the
+    cluster as a whole ended with, by key.
+
+    Example: swap 7 is the last acknowledged one, swap 8 is indeterminate, and n1 and n2 return 7. If n3 returns 5, the
+    counter has diverged. It has not in these cases:
+
+    - n3 had not caught up, or returned no count.
+    - n3 returns 8, which the indeterminate swap may have written.
+    - The final count is wrong too, because a majority is. That is reported as lost or doubled updates instead.
+    """
     differing = [
         read
         for read in log.of_kinds(Kind.VERIFY, namespace=namespace)
@@ -85,6 +98,7 @@ def diverged_counters(log: OperationLog, namespace: str, finals: Mapping[str, in
             continue
         is_majority_wrong = read.key in finals and expected.violated_by(finals[read.key])
         if not is_majority_wrong:
+            # Nodes that returned the same count share one logged read, whose ``node`` has all their URLs.
             diverged[read.key].update(dict.fromkeys(read.node.split(), read.value))
     return dict(diverged)
 
@@ -106,15 +120,22 @@ class _CountSet:
 
 
 class _UpdateCounts:
-    """Counts lost and doubled updates in one pass. If ``is_complete``, a counter without a final count is 0."""
+    """Counts lost and doubled updates in one pass over the swaps."""
 
     def __init__(self, history: RunHistory, final_counts: Mapping[str, int], *, is_complete: bool) -> None:
+        """``is_complete`` says that all counters were read back, so that one without a final count is 0. Otherwise such
+        a counter's end is unknown, and only a count that was acknowledged twice shows a violation.
+
+        A final count of N needs a swap for each count from 1 to N. Each count with an acknowledged or indeterminate
+        swap is ticked off once, and the remaining counts are the doubled updates. Example: swaps to 1, 1 and 3 are
+        acknowledged, and the counter ends at 3. The second swap to 1 is a lost update, and count 2 a doubled one.
+        """
         self.outcomes = Counter[WriteOutcome]()
         self.lost = 0
         self.first_violation: tuple[str, int, str] | None = None
         """The first violation's counter key, count and description."""
         self.lost_counts: dict[str, WrongCount] = {}
-        """The last of each counter."""
+        """Each counter's last lost update, by key."""
         won = _CountSet()
         explained = _CountSet()
         unexplained = Counter(final_counts)
@@ -167,7 +188,15 @@ class SwapsCounted(Statement, frozen=True):
 
 
 def check_counters(history: RunHistory) -> Finding | None:
-    """Fail for a lost or doubled update or a diverged counter. Inconclusive without final counts or a swap."""
+    """Check a run's counters; return None if it sent no swap.
+
+    A lost or doubled update, or a diverged counter, fails the check even if the read-back is incomplete. A pass needs
+    more: every counter's final count, and at least one acknowledged swap. Otherwise the check is inconclusive. For
+    example, a run whose swaps all timed out or conflicted has no acknowledged update that the cluster could lose.
+
+    The read-back is in the log too. A ``GET`` has a counter's final count, and a ``VERIFY`` the count on some nodes. A
+    ``LIST`` marks that every counter has a final count; its ``revision`` counts the nodes that were not read in full.
+    """
     if (any_swap := next(history.log.of_kinds(Kind.CAS), None)) is None:
         return None
     reads = list(history.log.of_kinds(Kind.GET, Kind.LIST, namespace=any_swap.namespace))

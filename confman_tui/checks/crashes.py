@@ -27,9 +27,13 @@ class NodeCrashed(Statement, frozen=True):
 def crashes_finding(
     crashes: Sequence[EndedNode], node_count: int, *, launched: bool, as_trial: bool = False
 ) -> Finding | None:
-    """Return the finding on these crashes, with each cause once; None without any. A launched build is what is being
-    tested, so its crash fails the run, and so does any under ``--no-quorum-guard``. Otherwise it warns on the demo
-    cluster, where users kill nodes to see what happens. A crash in a shutdown fails only a trial."""
+    """Return the finding on these crashes, with each cause once; None without any.
+
+    - In a trial, every crash fails the run, even one during a shutdown.
+    - With ``launched``, a crash outside a shutdown fails it: a launched build is what is being tested. The caller also
+      sets this under ``--no-quorum-guard``.
+    - Otherwise a crash is a warning: on the demo cluster, users kill nodes to see what happens.
+    """
     if not crashes:
         return None
     by_cause: dict[tuple[CrashPhase, str], list[EndedNode]] = {}

@@ -1,4 +1,4 @@
-"""What a run's checks say about each node's own copy of the data."""
+"""What a run's checks say about each node's own copy of the data. The health monitor is told after each run."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def nodes_found_to_differ(verification: Verification | None, findings: Iterable[
 
 
 def nodes_found_right(verification: Verification | None, nodes: Iterable[str]) -> set[str]:
-    """Return those of the ``nodes`` whose own copy was read by a check that passed."""
+    """Return the ``nodes`` that a passed durability check has read; none if it is known not to have read own copies."""
     if verification is None or not verification.passed or verification.own_copies is False:
         return set()
     return set(nodes).difference(unread.node for unread in verification.without)

@@ -30,7 +30,7 @@ def downtime_finding(
     parts: Sequence[DowntimePart] = (),
     cause: str = "",
 ) -> Finding:
-    """Build the finding from the outages' lengths and, if known, the reason for each and the parts of all."""
+    """Build the finding from the outages' lengths. The other arguments are those of `reasons_text`."""
     known = [reason for reason in reasons if reason is not None]
     events = max(1, len(outages_s) - sum(reason.continues for reason in known)) if outages_s else 0
     statement = WriteDowntime(
@@ -50,8 +50,20 @@ def reasons_text(
     parts: Sequence[DowntimePart] = (),
     cause: str = "",
 ) -> str:
-    """Say what caused the outages, which have one of ``reasons`` each, with the advice for the longest, or
-    else its diagnosed ``cause``. One cause stands alone only if it is that of all."""
+    """Say what caused a run's outages, and what to try.
+
+    ``reasons`` has one item for each outage, None if its reason is unknown. ``parts`` are the stretches of all outages,
+    each with one cause. The text must not blame one cause for downtime that had another:
+
+    - Without parts, the reasons are listed, with a count if some are unknown: "no leader (1 of the 2)".
+    - If all parts have the same cause, it is named without a time: "no leader".
+    - One outage with several causes is told in order: "writes were refused for 8.00 s, then no leader for 1.20 s".
+    - Several outages get a total for each cause: "no leader for 1.50 s, cause unknown for 0.50 s".
+
+    The advice for the longest cause follows, if it has any. It is to raise the request timeout, and the number of
+    indeterminate writes that were applied shows whether writes were only slow. ``cause`` is the diagnosis of the
+    longest outage, such as "slow disk". It replaces the advice, since a longer timeout would only hide that problem.
+    """
     causes = totals_by_cause(parts)
     known = [reason for reason in reasons if reason is not None]
     if not parts:

@@ -25,7 +25,7 @@ NOT_SERVING = Reason("node not serving")
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
 _TOLD_EVEN_IF_LASTING = (Problem.LINK_DOWN, Problem.NO_COMMITS)
 _TOLD_ONCE_ENDED = (Problem.MEMBER_STALLED, Problem.NOT_SERVING)
-"""While these last, `member_problems` names their members."""
+"""`gray_failures` reports these problems only if they are over. While they last, `member_problems` reports them."""
 
 
 class NodeDown(NodeCondition, frozen=True):
@@ -42,7 +42,7 @@ class NodeNotServing(NodeCondition, frozen=True):
     kind = "node_not_serving"
     why: str
     is_only_stalled: bool = False
-    """Whether it does not apply the log, while no read through it was seen to fail."""
+    """Whether the node does not apply the log, while no read through it was seen to fail."""
 
 
 class NodeOutOfService(NodeCondition, frozen=True):
@@ -59,7 +59,7 @@ class NodeOutOfService(NodeCondition, frozen=True):
 
 
 def as_of_run_end(finding: Finding) -> Finding:
-    """Return the finding for a run's result, where the conditions of nodes are those of that moment."""
+    """Mark the finding's statements on nodes as describing the end of the run, since the nodes may recover later."""
     return replace(finding, statements=tuple(map(_as_of_run_end, finding.statements)))
 
 
@@ -71,7 +71,7 @@ def _as_of_run_end(saved: SavedStatement) -> SavedStatement:
 
 
 def with_late_resumption(finding: Finding, after_s: float) -> Finding:
-    """Return the finding with the same exit code, for writes that were seen to resume this long after the load."""
+    """Add to the finding that writes resumed ``after_s`` after the load's end. Its exit code stays the same."""
     statements = list(finding.statements)
     word = finding.brief
     for position, saved in enumerate(statements):
@@ -131,7 +131,12 @@ def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[St
 
 
 def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: float, disturbed: bool) -> bool:
-    """Return whether a member's failure is too recent to count, or may follow from a fault on another node."""
+    """Return whether a member's failure is too recent to count, or may follow from a fault on another node.
+
+    Example: the load runs from 90 to 100 s. If n3 has not been ready since 80 s, no fault of this run explains that.
+    Since 99.5 s, it may be an ordinary election, but a refused connection counts at once. Since 95 s, it is excused
+    only if faults were injected (``disturbed``). A fault on another node never excuses a member that is down.
+    """
     is_down = _is_down(member)
     if is_down or member.role is Role.NOT_READY:
         since = node.since or now
@@ -193,8 +198,8 @@ def end_state_finding(
 
 
 def absences_finding(absences: Sequence[NodeOutOfService], end_state: Finding | None) -> Finding | None:
-    """Return a warning on the nodes that were out of service without a fault; None if there is none. A node that has
-    been so once, and until the end, is left to the ``end_state`` if that names it."""
+    """Return a warning on the nodes that were out of service without a fault; None if there is none. A node is left out
+    if its only absence lasts until the end, and the ``end_state`` finding already names the node."""
     named = () if end_state is None else end_state.nodes
     statements = tuple(
         absence for absence in absences if not (absence.nodes[0] in named and absence.times == 1 and absence.is_lasting)

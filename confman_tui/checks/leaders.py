@@ -1,7 +1,8 @@
 """Checks Raft's election safety: at most one leader for each term (Ongaro, Ousterhout, 5.2).
 
-What a node says proves nothing alone: a resumed leader briefly claims its successor's term, and etcd can pair a new
-leader with the old term. So a claim counts only if the node also acknowledged a write that began and ended within it.
+A *claim* is a period in which a node's status says that it leads a term. That proves nothing alone: a resumed leader
+briefly claims its successor's term, and etcd can pair a new leader with the old term. So a claim counts only if the
+node also acknowledged a write that began and ended within the claim.
 
 Two such claims to one term are a violation if their writes overlap in time. If one follows the other, terms may have
 begun anew in between, as after a restore. They then count only if the later leader had been up since the earlier

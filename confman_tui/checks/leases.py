@@ -60,7 +60,8 @@ class LeaseAudit:
     client that keeps one lease alive; its lease's final state is requested after the run."""
 
     def __init__(self, own_gaps: Sequence[Period] = ()) -> None:
-        """A renewal that ``own_gaps`` have held up is not timed."""
+        """``own_gaps`` are the periods in which the holders' process was dead or stood still. A renewal that such a
+        period has held up is not timed."""
         self._own_gaps = own_gaps
         self.renewal_count = 0
         self.expected_holder_count = self.granted_count = self.failed_renewals = self.ttl_s = 0
@@ -105,6 +106,12 @@ class LeaseAudit:
                 self.holders_with_final_state.add(renewal.client)
 
     def _add_state_check(self, lease: _Lease, check: Operation) -> None:
+        """Decide what became of a lease, from a response on its state. A renewal that reports the lease gone is no loss
+        until such a check confirms it, but the loss is dated to that renewal's response.
+
+        Example: a renewal for 5 s is sent at 2 s. If the lease is reported gone at 6.5 s, it was revoked early. If that
+        response arrives at 7.5 s, the lease may simply have expired.
+        """
         if check.revision == LeaseState.ALIVE:
             lease.denial = None
             return
@@ -120,7 +127,7 @@ class LeaseAudit:
 
 
 class LeasesHeld(Statement, frozen=True):
-    """Its subject is what the system calls leases. It has a count for each `LeaseLoss`."""
+    """The result of the lease check, with a count for each `LeaseLoss`. The ``subject`` is "leases" or "sessions"."""
 
     kind = "leases"
     leases: int

@@ -11,7 +11,7 @@ CHECK = "node logs"
 
 
 class ErrorRepeated(Statement, frozen=True):
-    """Its subject is the node's name. For the fields, see `ErrorRepeats`."""
+    """A node kept logging one error. The ``subject`` is the node's name. For the fields, see `ErrorRepeats`."""
 
     kind = "repeated_error"
     level: str

@@ -1,4 +1,7 @@
-"""The finding on time that was not observed: a result says how much that was, and is then no plain pass."""
+"""The warning on time in which this program could not observe the cluster, for example because its polls stood still.
+
+An election or an outage in that time may have been missed. So the result says how long it was, and is no plain pass.
+"""
 
 from __future__ import annotations
 
@@ -24,11 +27,11 @@ class ClusterNotObserved(Statement, frozen=True):
     was_starved: bool = False
     """Whether all of that time the polling process waited for a core."""
     cause: Blindness = Blindness.NOT_POLLED
-    """That of the longest interval."""
+    """The cause of the longest interval."""
 
 
 class PartNotObserved(Statement, frozen=True):
-    """Its subject is what one of our child processes measures."""
+    """One of our child processes was dead or stood still. The ``subject`` is what that process measures."""
 
     kind = "part_not_observed"
     word = NOT_OBSERVED

@@ -60,8 +60,9 @@ class HistoryRecorder:
         self.on_writes: Callable[[list[Operation]], None] = lambda writes: None
         """Called on any thread with each batch of writes, whatever their outcome."""
         self.max_logged_refusals: float = inf
-        """How many throttled, denied or invalid writes of new keys a log takes, if they certainly had no effect. Where
-        each is read back on its own, all of them would take hours under the rate limit that refused them."""
+        """The most writes of new keys that are logged after they were throttled, denied or invalid, and certainly had
+        no effect. The durability check reads each logged key back. On a system that needs one request for each key,
+        reading all of them would take hours under the rate limit that refused them."""
         self._logged_refusals = 0
         self._times = times
         self._log = OperationLog()

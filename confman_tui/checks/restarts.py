@@ -17,12 +17,13 @@ CHECK = "restart"
 class ClusterWasRestarted(Statement, frozen=True):
     kind = "cluster_restarted"
     away_s: float
-    """In total."""
+    """For how long the cluster was away, over all restarts."""
     times: int = 1
 
 
 class KeysLostInRestart(Statement, frozen=True):
-    """Its ``nodes`` have the ``diverged`` keys wrong, and its ``subject`` is one of the keys."""
+    """Some of our keys (``of`` in all) are lost or diverged after a restart. The statement's ``nodes`` have the
+    diverged keys wrong, and its ``subject`` is one of the lost keys."""
 
     kind = "keys_lost_in_restart"
     lost: int

@@ -31,8 +31,9 @@ class RunHistory:
     checks_values: bool = False
     """Whether the log has every write to the keys that were read, so that any other value is a violation."""
     observer_gaps: Sequence[Period] = ()
+    """When our process that writes and reads the registers was dead or stood still."""
     stream_gaps: Sequence[Period] = ()
-    """When the process of the registers, and that of the watches and leases, was dead or stood still."""
+    """When our process that runs the watches and leases was dead or stood still."""
 
 
 def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:

@@ -1,5 +1,11 @@
 """Checks the events that watchers got, and measures their latency and silences. etcd promises every change once and in
-order. A blocking query of Consul promises only a value that was written, and in the end the newest one."""
+order. A blocking query of Consul promises only a value that was written, and in the end the newest one.
+
+One writer stores rising numbers in a key, and several watchers follow that key. Each change has a *revision*, the
+store's own number for it. Revisions rise, but need not be consecutive, since other keys are written too. So an event is
+missing only if its change is *known*: the write was acknowledged, or some watcher got the event. An indeterminate write
+must therefore reach all watchers or none. `confman_tui.history.stream_records` says how all this is logged.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +34,8 @@ class WatchTimes:
     """Measures watch event latencies and the gaps between events, during a run or from its saved history."""
 
     def __init__(self, own_gaps: Sequence[Period] = ()) -> None:
-        """A latency or silence that overlaps ``own_gaps`` is not the cluster's, and is left out."""
+        """``own_gaps`` are the periods in which the watchers' process was dead or stood still. A latency or silence
+        that overlaps such a period is not the cluster's, and is left out."""
         self._own_gaps = own_gaps
         self.latencies: defaultdict[str, Counter[int]] = defaultdict(Counter)
         """Histograms in units of 10 µs: by member, and of all events under the empty name."""
@@ -40,7 +47,16 @@ class WatchTimes:
 
     def add(self, operation: Operation) -> float | None:
         """Add an operation. For a watch event, return its latency in seconds, but None if the member did not cause the
-        delay: the watcher was catching up, or the write had failed."""
+        delay: the watcher was catching up, or the write had failed.
+
+        An event's latency runs from the sending of its write to its arrival. Three kinds of events are told apart:
+
+        - The usual event counts for the whole cluster, and for the member that delivered it.
+        - A watcher leaves the silent member A at 4.5 s, and gets the write of 2.0 s from B at once. The client has
+          waited 2.5 s, which counts for the cluster, but B was not slow. The same holds for the event of a write that
+          timed out and was applied later.
+        - The latency of an event during which this program stood still counts for nothing.
+        """
         if operation.kind is Kind.WATCH_OPEN:
             self._opened_at_by_watcher[operation.client] = operation.start
         elif operation.kind is Kind.WATCH_PUT and not operation.ok:
@@ -121,6 +137,8 @@ class _DeliveryAudit:
             self.final_revision = operation.revision if operation.client == FINAL else self.final_revision
 
     def _check_watch_open(self, operation: Operation) -> None:
+        """Start a watcher's position, or count why it opened its watch again. After a compaction (``CONFLICT``), the
+        store no longer has the skipped events, so they don't count as missing."""
         position = self._positions.get(operation.client)
         if position is None:
             self._positions[operation.client] = _WatcherPosition(operation.revision)
@@ -131,6 +149,17 @@ class _DeliveryAudit:
             self.violation_counts["resumed" if operation.ok else "moved_at_end"] += 1
 
     def _check_event(self, event: Operation) -> None:
+        """Check an event's value and, if the system promises every event, its place in the watcher's sequence.
+
+        With the known revisions 10, 20 and 30, a watcher that gets
+
+        - 10 and 30 has a gap. Revision 20 is counted as missing only at the end, since it may still arrive;
+        - 10, 30 and 20 has got 20 out of order, and misses nothing;
+        - 10, 20 and 20 has got a duplicate. So has a watcher that gets a late revision for the second time.
+
+        A value is wrong if its revision is known to have written another one. Where every event is promised, it is also
+        wrong under a second revision, such as the value of revision 20 again as 21: each value is written only once.
+        """
         revision = event.revision
         written = self._value_by_revision[event.revision]
         position = self._positions.setdefault(event.client, _WatcherPosition(0))

@@ -1,4 +1,8 @@
-"""Finds the circumstance of a violation that suggests where to look. A clue is a fact, and no diagnosis."""
+"""Finds the circumstance of a violation that suggests where to look. A clue is a fact, and no diagnosis.
+
+For example, a lost write was acknowledged by a node that was isolated at the time. The *wrong nodes* are those that
+lack the write in the end. An *absence* is a fault that takes a node out of the cluster, such as a kill or an isolation.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +18,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 
 _TAKES_EFFECT_S = 0.05
-"""A request that is sent this soon after a fault may have been served before it."""
+"""A request that is sent this soon after a fault may have been served before the fault took effect."""
 
 
 class FaultPeriod(msgspec.Struct, frozen=True):
@@ -72,6 +76,14 @@ class ClueFinder:
         return None
 
     def _of_wrong_nodes(self, write: Operation, wrong_nodes: Sequence[str]) -> Clue | None:
+        """Look for something that happened to the nodes that lack the write. The most specific clue comes first:
+
+        - All of them were absent, by the same kind of fault, when another node acknowledged the write. So they had to
+          catch up on it later.
+        - Most of them were restarted after the write was sent, and so had to recover it from their disks. A restart of
+          one of three wrong nodes would not explain the other two.
+        - Several lack the write, and a leader was lost after it was sent.
+        """
         absences = [period for period in self._absences if period.node in wrong_nodes]
         away = [period for period in absences if period.surely_covers(write.end) and period.node != write.node]
         if {period.node for period in away} == set(wrong_nodes) and len({period.kind for period in away}) == 1:
@@ -88,6 +100,9 @@ class ClueFinder:
         return None if cut is None else Clue(ClueKind.READ_WHILE_CUT_OFF, (cut.node,), cut.kind.value)
 
     def _cut_off_when_sent(self, request: Operation) -> FaultPeriod | None:
+        """Return the absence of the request's node during which the request was sent, if that left the process alive,
+        as a pause or an isolation does. A request that is sent just after the fault counts only if its response came
+        after the fault's end; otherwise it may have been served before the fault took effect."""
         for period in self._absences:
             has_waited = period.start <= request.start < period.end <= request.end
             was_cut_off = has_waited or period.surely_covers(request.start)

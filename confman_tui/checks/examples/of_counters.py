@@ -19,7 +19,8 @@ _MAX_SWAPS = 6
 
 
 class WrongCount(NamedTuple):
-    """A count that was acknowledged and is not reflected or, if ``is_unexplained``, that no swap can have written."""
+    """A count (``value``) that a counter has lost although its swap was acknowledged. With ``is_unexplained``, it is a
+    count that the counter has reached although no swap can have written it."""
 
     key: str
     value: int
@@ -36,7 +37,11 @@ class WrongCount(NamedTuple):
 
 
 def counter_example(history: RunHistory, namespace: str, kind: ExampleKind, wrong: Sequence[WrongCount]) -> Example:
-    """Show the counter with the fewest swaps. If two swaps won the same count, no node need be wrong in the end."""
+    """Build the example from the wrong counter with the fewest swaps, preferring a counter that some node has wrong.
+
+    There may be no such node: if two swaps to 2 were both acknowledged, all nodes may rightly end with 2. The example
+    then shows those two swaps, without the nodes' final counts.
+    """
     log = history.log
     swap_counts = Counter(swap.key for swap in log.of_kinds(Kind.CAS))
     reads = _final_reads(log, namespace)
@@ -61,7 +66,7 @@ def counter_example(history: RunHistory, namespace: str, kind: ExampleKind, wron
 
 
 def _final_reads(log: OperationLog, namespace: str) -> dict[str, dict[str, Operation]]:
-    """Return the reads by key and node. Up to 0.7.0 only the leader was read, with a `Kind.GET`."""
+    """Return the reads by key and node. A run saved by 0.7.0 or earlier has only the leader's `Kind.GET`."""
     of_each_node = list(log.of_kinds(Kind.VERIFY, namespace=namespace))
     reads: dict[str, dict[str, Operation]] = {}
     for read in of_each_node or log.of_kinds(Kind.GET, namespace=namespace):

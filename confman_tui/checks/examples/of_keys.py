@@ -1,4 +1,8 @@
-"""Builds the example of a lost, unreadable, diverged or phantom write, from the key whose history is simplest."""
+"""Builds the example of a lost, unreadable, diverged or phantom write, from the key whose history is simplest.
+
+The durability check may find thousands of wrong keys, but a person reads only one. It passes each to `ViolatingKeys`,
+which picks one and lists its writes, with what each node returned. A *digest* is the hash that stands for a value.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,7 @@ _CAUSE_FOLLOWS = (ClueKind.RESTARTED_LATER, ClueKind.LEADER_LOST_LATER)
 
 
 class ViolatingKey(msgspec.Struct, frozen=True):
-    """What the read-back hands over of a key that is wrong."""
+    """A key that the read-back found wrong, with its expected and actual values."""
 
     breach: Breach
     write: Operation
@@ -98,7 +102,8 @@ def _seeds_and_writes(namespace: str, log: OperationLog) -> Iterator[Operation]:
 
 
 def _simplest(candidates: Sequence[ViolatingKey], log: OperationLog, clues: ClueFinder) -> ViolatingKey:
-    """Return the key with the fewest writes; among those, the one with the best clue, and closest to its cause."""
+    """Return the key with the fewest writes. Among equals, prefer the most telling clue, and then the write closest to
+    the suspected cause: the last one before a restart or a lost leader, otherwise the first."""
     places = {(key.write.namespace, key.write.key) for key in candidates}
     write_counts = Counter(
         (namespace, write.key)

@@ -1,4 +1,7 @@
-"""What the rules of progress work on: the cluster's situation, their time limits, and doubts."""
+"""What the rules of progress work on: the cluster's situation, their time limits, and doubts.
+
+A *doubt* is something that the store has yet to show, such as "n3 catches up". The package's docstring has the model.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ class ProgressLimits(msgspec.Struct, frozen=True):
 
     @property
     def without_load_s(self) -> float:
-        """The last part of a node's time. A sound node may be unable to catch up under load."""
+        """For how long the load is paused before a node counts as stuck. A sound node may not catch up under load."""
         return min(20.0, self.recovery_s / 3)
 
     @property
@@ -44,6 +47,8 @@ class ProgressLimits(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class Situation:
+    """The cluster and its faults at one tick of the check."""
+
     view: ClusterView
     faults: tuple[Fault, ...] = ()
     """The faults that were in effect at any time since the previous situation."""
@@ -59,13 +64,19 @@ class Situation:
 
     @cached_property
     def majorities(self) -> list[tuple[str, ...]]:
-        """The smallest groups of nodes that must be able to commit a write."""
+        """The smallest groups of nodes that must be able to commit a write.
+
+        A node with a fault of its own is in no group. A partition only keeps its two ends apart: with the link between
+        A and B cut, the groups are (A, C) and (B, C). If C is killed too, there is none, and no write is expected.
+        """
         if self._has_delayed_leader:
             return []
         membership = self.view.membership
         impaired = {fault.node for fault in self.faults if not fault.peer}.union(self.ended)
         cut_links = [set(fault.nodes) for fault in self.faults if fault.peer]
         voters = [voter.endpoint for voter in membership.voters if voter.endpoint and voter.endpoint not in impaired]
+        # Assume the worst: a group may include every member without a vote. Without a readable member list, the quorum
+        # is not known, so only all nodes together are expected to commit.
         size = membership.quorum + membership.unidentified_non_voters
         if membership.unreadable:
             size = len(membership.voters)
@@ -73,7 +84,8 @@ class Situation:
 
     @property
     def _has_delayed_leader(self) -> bool:
-        """Raft does not replace a leader whose heartbeats arrive, however late they are."""
+        """Whether the leader is slowed or loses messages. The other nodes then need not commit anything: Raft does not
+        replace a leader whose heartbeats arrive, however late they are."""
         return any(fault.kind.takes_amount and fault.node == self.view.presumed_leader for fault in self.faults)
 
     @property
@@ -86,7 +98,7 @@ class Situation:
 
 
 class Attempt(msgspec.Struct, frozen=True):
-    """One request of the check itself."""
+    """A request that the progress check has sent itself, apart from the load."""
 
     node: str
     sent_at: float
@@ -98,10 +110,13 @@ class Attempt(msgspec.Struct, frozen=True):
 
 @dataclass(eq=False)
 class Doubt:
+    """Something that the store has yet to show, with the time that it has had and the attempts that it has failed."""
+
     began_at: float
     follows_fault: bool = False
     """Whether it began when a fault was undone."""
     counted_s: float = 0.0
+    """The doubt's clock, which runs only while the store could end the doubt."""
     is_open: bool = True
     failures: int = 0
     """The attempts that the store has failed."""
@@ -120,6 +135,7 @@ class Doubt:
 
     @property
     def has_failed_retries(self) -> bool:
+        """Whether the store has failed repeatedly, and is also to blame for the latest failure."""
         if self.last_failure is None or self.last_failure.concerns_client:
             return False
         return self.failures >= _MIN_FAILURES

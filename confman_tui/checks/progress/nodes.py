@@ -21,7 +21,9 @@ class NodeDoubt(Doubt):
     marker: int = 0
     """``index`` and ``marker`` are what the node has to reach."""
     has_read: bool = False
+    """Whether the node has served a read of the marker that was sent during this doubt."""
     without_load_s: float = 0.0
+    """The part of ``counted_s`` since the load was last paused or ended; 0 under load."""
     why: str | None = None
     """What is wrong with the node; None if that is not known."""
 
@@ -68,7 +70,8 @@ class NodeProgress:
             self._markers.pop(node, None)
 
     def advance(self, situation: Situation, serving_s: float) -> None:
-        """``serving_s`` is for how long a leader has served since the previous situation."""
+        """Advance each node's clock by ``serving_s``, the time for which a leader has served since the previous
+        situation. A node that has caught up gets its next doubt at once."""
         self._drop_faulted(situation)
         for node in situation.view.present:
             if node.node in situation.faulted:
@@ -84,6 +87,7 @@ class NodeProgress:
             doubt.why = self._why_behind(node, doubt, situation)
             if doubt.why == "":
                 doubt.is_open = False
+                # While no node has returned the awaited marker, the next doubt waits for the same one.
                 marker = self.next_marker if self._has_any_node(doubt.marker) else doubt.marker
                 self._begin_doubt(node.node, situation, marker, follows_fault=False)
 
@@ -110,7 +114,18 @@ class NodeProgress:
         return any(returned >= marker for returned in self._markers.values())
 
     def _why_behind(self, node: NodeView, doubt: NodeDoubt, situation: Situation) -> str | None:
-        """Return "" if the node has ended the doubt, and None if that is not known."""
+        """Return what is wrong with the node, "" if it has caught up, and None if that is not known.
+
+        Only a text can lead to a violation. None keeps the doubt open without blaming the node: the polls have stopped,
+        the node throttles or denies them, or its last response is from before the doubt. Otherwise the node must:
+
+        1. respond to polls;
+        2. be ready and follow the leader, unless the polls may not show which node leads;
+        3. apply the log up to the leader's commit index at the doubt's start. The target does not move, so a node that
+           is always 10 s behind passes, and one that stands still at index 1 does not;
+        4. serve a read of the marker. That is not expected of a learner, or of any node if at most one served reads
+           before the first fault, as in a store that serves only on the leader.
+        """
         if not situation.is_polled or node.state in REFUSAL_STATES:
             return None
         if node.state in NO_RESPONSE_STATES:
@@ -130,6 +145,13 @@ class NodeProgress:
         return self._why_reads_are_behind(node.node, doubt, has_index=applied is not None)
 
     def _why_reads_are_behind(self, node: str, doubt: NodeDoubt, *, has_index: bool) -> str | None:
+        """Judge a node by its reads of the marker, with the same results as `_why_behind`.
+
+        With ``has_index``, the applied index has shown the node's position, so any successful read is enough. Otherwise
+        the read must return the awaited marker or a later one. A node is blamed only by comparison: if n1 returns
+        marker 40, then n3 is behind if it returns 12, or keeps responding with 500. If no node returns marker 40, the
+        doubt ends after a short wait for the reads in flight.
+        """
         if doubt.has_read and (has_index or self._markers[node] >= doubt.marker):
             return ""
         if not self._has_any_node(doubt.marker):  # what no node can do is not this node's failure
@@ -140,7 +162,11 @@ class NodeProgress:
 
 
 def _is_leader_hidden(situation: Situation) -> bool:
-    """Return whether a silent or cut-off node may be why the polls don't show the leader that serves."""
+    """Return whether a silent or cut-off node may be why the polls don't show the leader that serves.
+
+    The caller knows that writes are acknowledged. If the view still has the isolated n1 as the leader, or has no leader
+    while a node can't be polled, then the view may be wrong, and a node that disagrees with it is not behind.
+    """
     view = situation.view
     if view.leader is not None:
         return any(fault.kind.removes_node and fault.node == view.leader for fault in situation.faults)

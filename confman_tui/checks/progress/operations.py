@@ -1,4 +1,8 @@
-"""The rule that a kind of operation that has worked works again after the faults."""
+"""The rule that a kind of operation that has worked works again after the faults.
+
+Example: after a restart, a store serves gets and puts, but responds to every delete with 500. Writes succeed and the
+nodes catch up, so only this rule notices. A kind that has never worked is not checked.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +26,9 @@ class OperationProgress:
         if ok and kind is not OperationKind.CAS:
             self._record_success(kind, start)
             return
-        if ok:  # They may all have been conflicts of outdated revisions, so only a retry ends a doubt.
+        # The load counts a compare-and-swap conflict as a success, and all its swaps may have been conflicts. So only a
+        # retry by the check, with the key's current revision, ends a doubt about swaps.
+        if ok:
             self.worked_at.setdefault(kind, start)
         if failed:
             self._failed_at[kind] = start
@@ -37,7 +43,12 @@ class OperationProgress:
         self.worked_at[kind] = max(after, self.worked_at.get(kind, after))
 
     def advance(self, situation: Situation, serving_s: float) -> None:
-        """``serving_s`` is for how long a leader has served since the previous situation."""
+        """Open, time and close the doubts. ``serving_s`` is for how long a leader has served since the previous
+        situation.
+
+        A kind is in doubt if it has not worked since the latest fault, or since a second in which it only failed. While
+        a fault is in effect, failures are expected, so there is no doubt; a new one begins when the fault is undone.
+        """
         if situation.faults:
             self._fault_seen_at = situation.view.at
         for kind, worked_at in self.worked_at.items():

@@ -30,7 +30,7 @@ class MajorityWithoutWrites(NoProgress, frozen=True, kw_only=True):
     kind = "majority_without_writes"
     word = Reason.WRITES_DID_NOT_RESUME
     leader: str = ""
-    """The one of the ``nodes`` that claims to lead."""
+    """The leader, if it is among the ``nodes``."""
     silent: str = ""
     """Those of the ``nodes`` that do not respond."""
 

@@ -1,4 +1,9 @@
-"""Applies the three rules of progress to one run, and says what a fault schedule has to wait for."""
+"""Applies the three rules of progress to one run, and says what a fault schedule has to wait for.
+
+A healthy store always has open doubts, and ends each within a moment. A doubt that has been open for unusually long is
+a *suspect*. The next restart could cure a stuck node and so hide the bug. Therefore the schedule asks for a *hold*, and
+waits until the suspects have recovered or have run out of time. The package's docstring has the model.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +32,7 @@ from confman_tui.settings.workload import OperationKind
 Hold = Callable[[], bool]
 """Returns whether the caller still has to wait."""
 _MAX_STEP_S = 0.5
-"""Any more time between two situations was a pause of this program."""
+"""The most that a clock advances between two situations. In any longer gap, this program itself did not run."""
 
 
 class _Question(NamedTuple):
@@ -95,7 +100,8 @@ class ProgressTracker:
         self._decide()
 
     def stop(self) -> None:
-        """End the check before its time, and leave undecided what is not the usual doubt of a healthy store."""
+        """End the check early. A doubt is reported as undecided if it follows a fault, or has been open for unusually
+        long. The other doubts are dropped, since a healthy store has them at any moment."""
         if not self.has_ended:
             self.has_ended = True
             self._undecided += (
@@ -135,7 +141,8 @@ class ProgressTracker:
         return self._hold(suspects)
 
     def hold_before_fault(self) -> Hold:
-        """Wait for the suspect nodes and operations. A fault during an outage is meant to be there."""
+        """Wait for the suspect nodes and operations, but not during an outage: a schedule that injects a fault then,
+        such as in the middle of an election, means to do so."""
         is_outage = not self.is_serving or self.writes.stalled_s >= self.limits.usual_s
         return self._hold(()) if is_outage else self.hold_for_suspects()
 
@@ -162,7 +169,12 @@ class ProgressTracker:
             yield _Question(of_operation, Awaited.OPERATION, subject=kind.value)
 
     def _note_doubts_cut_short(self, situation: Situation) -> None:
-        """Note the long doubts that a new fault ends. No hold keeps back a fault at a fixed time, or by a key."""
+        """Report as undecided the doubts that a new fault ends after at least half of their time.
+
+        No hold keeps back a fault at a fixed time, or one that the user injects with a key. If n3 has been stuck for 40
+        of its 60 s when it is killed, nobody knows whether it would have caught up. A fault ends the doubts about its
+        own nodes, and about all operations.
+        """
         for question in self._questions():
             is_hit = question.awaited is Awaited.OPERATION or not situation.faulted.isdisjoint(question.nodes)
             if is_hit and question.doubt.counted_s >= self.limits.recovery_s / 2:
@@ -174,6 +186,7 @@ class ProgressTracker:
             self.violations.append(without_writes)
         self.violations += self.nodes.violations(self.situation)
         self.violations += self.operations.violations(limit_s)
+        # A doubt without evidence gets its time once more. Then the check gives up, so that every hold ends.
         unproven = [question for question in self._questions() if question.doubt.counted_s >= 2 * limit_s]
         self._undecided += (question.left_undecided(UndecidedCause.NO_EVIDENCE) for question in unproven)
         self.has_ended = bool(self.violations or unproven)

@@ -1,4 +1,9 @@
-"""The rule that a majority acknowledges writes."""
+"""The rule that a majority acknowledges writes.
+
+Each group in `Situation.majorities` has its own doubt, because faults come and go. If no write succeeds while A is
+paused and later resumed, the clock of (B, C) runs throughout, and those of (A, B) and (A, C) start at the resume. Any
+acknowledged write ends all doubts that began before it, and new ones begin at once.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +19,7 @@ class WriteProgress:
         """By majority."""
         self.acknowledged_at = -inf
         self._failed_at: dict[str, float] = {}
-        """When the latest write was sent that each node has failed."""
+        """For each node, when its latest failed write was sent."""
 
     @property
     def stalled_s(self) -> float:
@@ -39,7 +44,11 @@ class WriteProgress:
             self.doubts.setdefault(majority, Doubt(situation.view.at))
 
     def violation(self, situation: Situation, limit_s: float) -> MajorityWithoutWrites | None:
-        """State which nodes have had their time, as part of a majority in which each was offered a write."""
+        """Return the violation if a majority has acknowledged no write for ``limit_s``; otherwise None.
+
+        Each node of the majority must have failed a write in that time. If only A of (A, B) was asked, B might have
+        accepted the write.
+        """
         overdue = {
             majority: doubt
             for majority, doubt in self.doubts.items()

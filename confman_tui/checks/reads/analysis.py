@@ -10,6 +10,9 @@ take effect after later writes, so its value never counts as stale.
 *Session guarantees* (Terry and others: Session Guarantees for Weakly Consistent Replicated Data, 1994): the writer
 reads nothing older than its last acknowledged write (read your writes), and no client reads anything older than it has
 read before (monotonic reads).
+
+The operations come from `confman_tui.workloads.registers`: one writer stores rising numbers, and one reader for each
+node reads them. So a lower number is an older value, and 0 stands for a key that does not exist yet.
 """
 
 from __future__ import annotations
@@ -162,7 +165,19 @@ def _build_verdict(
     few: int,
     min_reads: int,
 ) -> ReadsVerdict:
-    """Build the result. ``verdicts``: whether each register is linearizable; ``few``: how many had too few reads."""
+    """Combine the results of all registers. ``verdicts`` says for each register whether it is linearizable, or is None
+    if that is undecided. ``few`` counts the registers that are undecided because they had too few reads.
+
+    One register that is not linearizable decides the result. A pass needs evidence from every register, so the result
+    is undecided, with a note, in these cases:
+
+    - No register was read, or some register too rarely. With 40 good reads of one register and 3 of the other, stale
+      reads of the second may have been missed.
+    - The search for an order gave up on a register.
+    - Writes were sent, but none was acknowledged. No value was then certainly overwritten, so no read could be stale.
+
+    ``enough`` is for a threshold on stale reads. Those are counted without the search, so it may have given up.
+    """
     stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
     broken = Counter(guarantee for violation in violations for guarantee in violation.broke)
@@ -226,7 +241,19 @@ class Register:
             self._acknowledged.append(write)
 
     def check_read(self, read: Operation, faults: Sequence[Fault]) -> StaleRead | None:
-        """Return the read's violations, or None. Pass reads in order, each after the writes that preceded it."""
+        """Return the read's violations, or None. Pass reads in order, each after the writes that preceded it.
+
+        A value that nobody can have written violates only `ReadGuarantee.WRITTEN`. It is not remembered for the client,
+        or all of that client's later reads would seem to go backwards. Any other value may be too old in two ways:
+
+        - Stale: write 2 takes from 2.0 to 2.1 s, and a read that is sent at 2.4 s returns 1. The write took effect at
+          some time in between, so the age is 0.35 s, give or take 0.05 s. If the writer sent the read, it has also
+          missed its own write.
+        - Not monotonic: write 2 takes from 2.0 to 3.0 s, and a client reads 2 at 2.2 s and then 1 at 2.4 s. That read
+          is not stale, because write 2 has not been acknowledged yet.
+
+        Neither applies if write 1 is indeterminate: it may have taken effect after write 2.
+        """
         client, overwriting, seen = reader_name(read), None, 0
         broke = [ReadGuarantee.WRITTEN]
         if self._value_may_have_been_written(read):
@@ -255,7 +282,7 @@ class Register:
         return later if later is not None and later.end < before else None
 
     def _is_settled(self, value: int) -> bool:
-        """Return whether the value can't reappear after later values: it was acknowledged, or never written."""
+        """Return whether the value can't reappear after later values: its write was acknowledged, or it has none."""
         write = self._by_value.get(value)
         return write is None or write.outcome is WriteOutcome.ACKNOWLEDGED
 
@@ -271,7 +298,11 @@ class Register:
 
 
 def _likely_fault(read: Operation, faults: Sequence[Fault]) -> Fault | None:
-    """Return the fault that was active at a read or had just ended, preferring a fault of the read's node."""
+    """Return the fault that was active at a read or had just ended, preferring a fault of the read's node.
+
+    ``faults`` also has the steps that undid them, in time order. If n1 is paused at 2 s and resumed at 4 s, the pause
+    is blamed for stale reads from n1 until 64 s, and for those from other nodes until 9 s.
+    """
     latest: dict[str, Fault] = {}
     for fault in faults:
         if fault.kind in ALL_FAULTS and fault.at <= read.start:

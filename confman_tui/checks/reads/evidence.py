@@ -78,7 +78,11 @@ def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> Vi
 def _explain_replaced_value(
     culprit: Operation, sources: Sequence[Operation], others: Sequence[Operation]
 ) -> ViolationCause:
-    """Look for an operation that shows another value after the last of ``sources``, and before ``culprit``."""
+    """Look for an operation that shows another value after the last of ``sources``, and before ``culprit``.
+
+    The clearest witness is a write that has ended. Otherwise a read may show that a write still in flight has taken
+    effect: write 2 takes from 2 to 3 s, a read returns 2 at 2.2 s, and the culprit returns 1 at 2.4 s.
+    """
     seen = _seen_value(culprit)
     written_by = _applied_by(sources, others)
     earlier = [other for other in others if other.ok and other.end < culprit.start and other.value != seen]
@@ -176,7 +180,13 @@ def _related_operations(culprit: Operation, witness: Operation | None, others: S
 
 
 def _neighbours(culprit: Operation, others: Sequence[Operation]) -> list[Operation]:
-    """Return the last two operations and the last two writes before ``culprit``, and the writes that overlap it."""
+    """Return the last two operations and the last two writes before ``culprit``, and the writes that overlap it.
+
+    They show a person what the register held, and what could still change it. Writes are chosen separately, because the
+    last two operations are often both reads. Only successful operations show what the register held, but an overlapping
+    write also matters if it is indeterminate. If write 1 ends at 1.1 s, write 2 takes from 2 to 3 s, and the culprit
+    reads at 2.4 s, both writes are shown, however many reads lie in between.
+    """
     begun = sorted((other for other in others if other.start <= culprit.end), key=lambda other: other.end)
     before = [other for other in begun if other.ok and other.end < culprit.start]
     writes = [other for other in begun if other.kind is not Kind.REGISTER_READ and _may_have_applied(other)]

@@ -31,7 +31,7 @@ _CLEARLY_STALE_S = 0.05
 
 
 class RegisterReadsChecked(Statement, frozen=True):
-    """Its nodes are those that returned stale reads."""
+    """The result of the read check. The statement's ``nodes`` are the nodes that returned stale reads."""
 
     kind = "reads"
     word = Reason.NONE  # it depends on ``--check-reads strict``, so `reads_finding` sets it
@@ -61,7 +61,18 @@ def read_promise(facts: Facts, consistency: str, *, demo: bool = False) -> tuple
 def check_reads(
     history: RunHistory, *, strict: bool = False, promise: tuple[bool | None, str] = UNKNOWN_PROMISE
 ) -> tuple[ReadsVerdict, Finding]:
-    """Check the reads of a run's registers. ``promise`` is the result of `read_promise`."""
+    """Check the reads of a run's registers. ``promise`` is the result of `read_promise`.
+
+    A check of only a part of the run can find a violation, but can't pass. That happens in two cases:
+
+    - There are more than `MAX_CHECKED_READS` reads. The later ones are dropped, with the writes that no checked read
+      can have seen.
+    - The process that writes and reads the registers was dead or stood still (``observer_gaps``). If it dies after
+      sending write 31, the log ends with write 30, and a read of 31 is no violation.
+
+    If a register is not linearizable, the finding's evidence shows the earliest read that no order explains (the
+    *culprit*), with its age if it is stale.
+    """
     every = history.log.of_kinds(Kind.REGISTER_READ)
     culprits: list[Operation] = []
     reads = list(islice(every, MAX_CHECKED_READS))
@@ -98,7 +109,8 @@ def _as_incomplete(verdict: ReadsVerdict, why: str) -> ReadsVerdict:
 
 
 def _without_reads_of_unreported_writes(reads: list[Operation], writes: list[Operation]) -> list[Operation]:
-    """A process that dies never reports its last write, whose value would seem to be one that nobody wrote."""
+    """Drop the reads of values above their key's last logged write. A process that dies never reports its last write,
+    whose value would seem to be one that nobody wrote. An invalid value stays, since no write explains it."""
     last_values = {write.key: write.value for write in writes}
     return [read for read in reads if read.value == INVALID_VALUE or read.value <= last_values.get(read.key, 0)]
 
@@ -106,7 +118,8 @@ def _without_reads_of_unreported_writes(reads: list[Operation], writes: list[Ope
 def _examples(
     history: RunHistory, verdict: ReadsVerdict, culprits: Sequence[Operation], operations: Sequence[Operation]
 ) -> Iterator[Example]:
-    """Yield the example, if any. A stale read is the simplest, and is known even if the search has given up."""
+    """Yield one wrong read as the finding's example, if there is any. A stale read is preferred: it is the simplest to
+    follow, and is known even if the search for an order has given up."""
     stale_reads = [stale for stale in verdict.broken if stale.age_s is not None]
     if stale_reads:
         first = min(stale_reads, key=lambda stale: ((stale.age_s or 0.0) < _CLEARLY_STALE_S, stale.at))
@@ -119,7 +132,12 @@ def _examples(
 
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
-    """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``."""
+    """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``.
+
+    ``strict`` is ``--check-reads strict``. An undecided check, such as one with too few reads, never passes: it is a
+    warning, which the run's verdict names only if ``strict``. If a part of the run was not observed, a ``strict`` check
+    is inconclusive.
+    """
     statement = RegisterReadsChecked(verdict, nodes=tuple(verdict.stale_by_node))
     metrics: dict[str, Value] = {"reads": verdict.reads, "stale": verdict.stale}
     finding = Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics=metrics)
