@@ -174,7 +174,7 @@ def _build_verdict(
     - No register was read, or some register too rarely. With 40 good reads of one register and 3 of the other, stale
       reads of the second may have been missed.
     - The search for an order gave up on a register.
-    - Writes were sent, but none was acknowledged. No value was then certainly overwritten, so no read could be stale.
+    - No write was acknowledged, or even sent. No value was then certainly overwritten, so no read could be stale.
 
     ``enough`` is for a threshold on stale reads. Those are counted without the search, so it may have given up.
     """
@@ -184,7 +184,7 @@ def _build_verdict(
     refused = sum(not read.ok for read in reads)
     notes = _notes_on_undecided(verdicts, few, min_reads)
     acknowledged = sum(write.outcome is WriteOutcome.ACKNOWLEDGED for write in writes)
-    had_no_value = bool(writes) and not acknowledged
+    had_no_value = bool(verdicts) and not acknowledged
     if had_no_value:
         notes.append("no write to a register was acknowledged, so no read could be stale")
     linearizable: bool | None = False not in verdicts

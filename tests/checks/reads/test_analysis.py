@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
+from confman_tui.checks.reads.analysis import ReadGuarantee, Register, analyse_reads
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation
@@ -137,6 +137,77 @@ def test_no_reads_are_inconclusive():
     verdict = analyse_reads([], [])
     assert not verdict.conclusive
     assert verdict.note == "no register was read"
+
+
+def reads_of(value, count):
+    return [read(value, 4.0 + number) for number in range(count)]
+
+
+OTHER_WRITE = register_write("register-1", 1, 1.0, 1.1, A, OK)
+
+
+@pytest.mark.parametrize(
+    ("writes", "reads", "linearizable", "enough"),
+    [
+        pytest.param(WRITES, reads_of(3, 20), True, True, id="20 reads"),
+        pytest.param(WRITES, reads_of(3, 19), None, False, id="19 reads"),
+        pytest.param(WRITES, [*reads_of(3, 19), read(0, 30, outcome=REFUSED)], None, False, id="the 20th failed"),
+        pytest.param([*WRITES, OTHER_WRITE], reads_of(3, 40), None, False, id="one register was not read"),
+        pytest.param([*WRITES, OTHER_WRITE], reads_of(2, 40), False, False, id="the other one was stale"),
+        pytest.param([write(1, 1.0, 1.1, UNKNOWN)], reads_of(1, 20), None, False, id="no write was acknowledged"),
+        pytest.param([], reads_of(0, 20), None, False, id="no write could be sent"),
+        pytest.param([], [], None, False, id="nothing was sent"),
+    ],
+)
+def test_a_pass_needs_an_acknowledged_write_and_enough_reads_of_each_register(writes, reads, linearizable, enough):
+    verdict = analyse_reads(writes, reads)
+    assert (verdict.linearizable, verdict.enough) == (linearizable, enough)
+
+
+def test_a_value_that_nobody_wrote_is_a_violation_even_if_the_search_gives_up():
+    verdict = analyse_reads(WRITES, [*reads_of(3, 20), read(7, 30.0)], max_steps=1)
+    assert (verdict.linearizable, verdict.unexplained) == (None, True)
+
+
+def test_the_oldest_of_the_stale_reads_is_reported():
+    assert judged(WRITES, [read(2, 3.5), read(1, 4.0, C), read(2, 4.5)]).oldest_s == pytest.approx(1.95)
+
+
+def test_a_writer_that_reads_its_own_write_violates_nothing():
+    assert judged(WRITES, [read(2, 2.2, client="writer")]).broken == ()
+
+
+@pytest.mark.parametrize(
+    ("value", "is_wrong"),
+    [(5, False), (3, True), (INVALID_VALUE, True)],
+    ids=["of a write in flight", "of another register", "no value of a register"],
+)
+def test_during_the_run_only_a_value_above_all_finished_writes_may_be_in_flight(value, is_wrong):
+    register = Register(live=True)
+    register.add(write(4, 1.0, 1.1))
+    found = register.check_read(read(value, 2.0), ())
+    assert (found and found.broke) == ((ReadGuarantee.WRITTEN,) if is_wrong else None)
+
+
+PAUSE_OF_A, RESUME_OF_A = Fault(FaultKind.PAUSE, A, 2.0), Fault(FaultKind.RESUME, A, 4.0)
+PAUSE_OF_C = Fault(FaultKind.PAUSE, C, 5.0)
+
+
+@pytest.mark.parametrize(
+    ("faults", "node", "at", "blamed"),
+    [
+        pytest.param([PAUSE_OF_A, RESUME_OF_A], B, 8.5, PAUSE_OF_A, id="just undone"),
+        pytest.param([PAUSE_OF_A, RESUME_OF_A], B, 9.5, None, id="undone long ago"),
+        pytest.param([PAUSE_OF_A, RESUME_OF_A], A, 63.5, PAUSE_OF_A, id="the node may still catch up"),
+        pytest.param([PAUSE_OF_A, RESUME_OF_A], A, 64.5, None, id="the node has had a minute"),
+        pytest.param([PAUSE_OF_C], B, 4.5, None, id="injected later"),
+        pytest.param([PAUSE_OF_A, PAUSE_OF_C], B, 6.0, PAUSE_OF_C, id="the latest of two"),
+        pytest.param([PAUSE_OF_A, PAUSE_OF_C], A, 6.0, PAUSE_OF_A, id="the node's own of two"),
+    ],
+)
+def test_a_stale_read_names_the_fault_that_is_closest_to_it(faults, node, at, blamed):
+    (stale,) = analyse_reads(WRITES, [read(1, at, node)], faults).broken
+    assert stale.fault == blamed
 
 
 def test_a_stale_read_counts_even_where_reads_are_too_few_to_judge():
