@@ -74,3 +74,27 @@ def test_time_that_was_not_observed_is_attributed_to_no_node():
     assert found.between(0.0, 20.0, Basis.POLLS, [Unobserved(6.0, 7.5, Blindness.NOT_POLLED)])[
         0
     ].unserved_s == pytest.approx(2.5, abs=0.01)
+
+
+def test_a_brief_failure_counts_if_any_of_its_polls_was_refused():
+    found = ReadAvailability(NODES, 2.0)
+    found.record_poll(failure(A, 5.0, PollKind.REFUSED))
+    found.record_poll(failure(A, 5.5, PollKind.TIMEOUT))
+    found.record_poll(answer(A, 6.0, "follower", B, 1))
+    assert seconds(found) == pytest.approx([1.0, 0.0, 0.0], abs=0.01)
+
+
+def test_time_that_is_still_not_observed_is_excused_until_the_end():
+    found = polled({A: (5.0, 9.0, PollKind.REFUSED)})
+    of_a, _, _ = found.between(0.0, 20.0, Basis.POLLS, [Unobserved(6.0, None, Blindness.NOT_POLLED)])
+    assert of_a.unserved_s == pytest.approx(1.0)
+
+
+@pytest.mark.parametrize(
+    ("failed_read_at", "unserved_s", "times"), [(6.0, 4.0, 1), (12.0, 4.5, 2)], ids=["within the outage", "after it"]
+)
+def test_failed_reads_add_only_the_time_that_failed_polls_do_not_cover(failed_read_at, unserved_s, times):
+    found = polled({A: (5.0, 9.0, PollKind.REFUSED)})
+    found.record_read(register_read("k", A, A, failed_read_at, failed_read_at + 0.5, WriteOutcome.REFUSED))
+    of_a, _, _ = found.between(0.0, 20.0, Basis.READS)
+    assert (of_a.unserved_s, of_a.times) == (pytest.approx(unserved_s, abs=0.01), times)

@@ -3,11 +3,13 @@
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from confman_tui.checks.reads.analysis import analyse_reads
-from confman_tui.checks.reads.evidence import Anomaly, explain_violation, violation_evidence
+from confman_tui.checks.reads.evidence import Anomaly, explain_violation, proving_operations, violation_evidence
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.text.numbers import format_age
+from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.wording.finding_text import finding_text
 from tests.support.operations import register_read, register_write
@@ -93,3 +95,114 @@ def test_every_value_in_the_evidence_has_its_write(outcomes, answers):
 def test_an_age_is_not_shown_below_zero():
     assert format_age(0.003, 0.001) == "≤ 0.02 s"
     assert format_age(0.86, 0.001) == "0.86 ± 0.01 s"
+
+
+REFUSED, UNKNOWN = WriteOutcome.REFUSED, WriteOutcome.UNKNOWN
+
+
+def put(value, start, outcome=WriteOutcome.ACKNOWLEDGED):
+    return write(value, start, start + 0.1, outcome)
+
+
+def cas(expected, value, start, outcome=WriteOutcome.ACKNOWLEDGED):
+    return replace(put(value, start, outcome), kind=Kind.CAS, revision=expected)
+
+
+NO_ORDER = [put(1, 1), put(1, 1.5, UNKNOWN), put(2, 2), read(1, 3), put(3, 4), read(1, 5)]
+
+
+@pytest.mark.parametrize(
+    ("operations", "anomaly", "witness_start"),
+    [
+        pytest.param([FIRST, put(2, 2), put(3, 3, REFUSED), read(1, 4)], Anomaly.OVERWRITTEN, 2, id="a failed write"),
+        pytest.param(
+            [FIRST, put(2, 2), replace(put(3, 3), key="other"), read(1, 4)], Anomaly.OVERWRITTEN, 2, id="another key"
+        ),
+        pytest.param([FIRST, put(2, 2), read(2, 3), read(1, 4)], Anomaly.OVERWRITTEN, 2, id="a write before a read"),
+        pytest.param(
+            [FIRST, SLOW, read(2, 2.2), read(1, 2.3), read(1, 2.4)],
+            Anomaly.OLDER_THAN_READ_BEFORE,
+            2.2,
+            id="a read of the same value",
+        ),
+        pytest.param(
+            [put(9, 0), FIRST, SLOW, read(2, 2.2), read(1, 2.4)],
+            Anomaly.OLDER_THAN_READ_BEFORE,
+            2.2,
+            id="a write before the source",
+        ),
+        pytest.param(
+            [FIRST, SLOW, replace(read(2, 0.5), end=2.2), read(1, 2.4)],
+            Anomaly.OLDER_THAN_READ_BEFORE,
+            0.5,
+            id="a slow read of a later write",
+        ),
+        pytest.param(
+            [
+                *(read(0, 0.5), put(1, 1, UNKNOWN), cas(1, 9, 1.2, REFUSED), put(2, 2), read(1, 3)),
+                *(write(3, 4, 6), read(3, 4.5), read(1, 5)),
+            ],
+            Anomaly.OLDER_THAN_READ_BEFORE,
+            4.5,
+            id="an indeterminate source is dated by its first successful read",
+        ),
+        pytest.param(NO_ORDER, Anomaly.NO_ORDER, None, id="one of two sources may be late"),
+        pytest.param(
+            [read(0, 0.5), FIRST, put(0, 2, UNKNOWN), read(0, 3), put(2, 4), read(0, 5)],
+            Anomaly.NO_ORDER,
+            None,
+            id="a read of the initial value dates no write",
+        ),
+        pytest.param([FIRST, cas(7, 7, 2)], Anomaly.NEVER_WRITTEN, None, id="a swap is not its own source"),
+    ],
+)
+def test_the_witness_is_an_operation_that_contradicts_the_last_one(operations, anomaly, witness_start):
+    cause = explain_violation(operations[-1], operations)
+    assert (cause.anomaly, cause.witness and cause.witness.start) == (anomaly, witness_start)
+
+
+def test_the_proof_is_the_witness_or_else_the_operations_around_the_culprit():
+    stale = read(1, 4)
+    assert proving_operations(stale, [FIRST, SLOW, stale]) == {SLOW}
+    assert proving_operations(NO_ORDER[-1], NO_ORDER) >= set(NO_ORDER[1:])
+
+
+@pytest.mark.parametrize(
+    ("shown", "hidden"),
+    [
+        pytest.param(
+            [FIRST, put(3, 3), put(4, 4), read(4, 7.5), read(4, 7.7), write(7, 8.5, 9.5), write(8, 8.6, 9.6, UNKNOWN)],
+            [
+                *(put(2, 2), put(5, 5, REFUSED), put(6, 6, UNKNOWN), read(4, 7), replace(read(0, 8), outcome=REFUSED)),
+                *(write(9, 8.7, 9.7, REFUSED), read(4, 8.995), put(10, 10)),
+            ],
+            id="the last operations, the last writes and the overlapping writes",
+        ),
+        pytest.param(
+            [put(1, 4), put(3, 5)], [FIRST, put(2, 2), put(1, 6, REFUSED)], id="the latest write that gave the value"
+        ),
+        pytest.param(
+            [FIRST, put(2, 2), put(5, 3, REFUSED), cas(5, 6, 8.95, UNKNOWN)], [], id="a failed write of a seen value"
+        ),
+    ],
+)
+def test_the_timeline_has_only_the_operations_that_bear_on_the_culprit(shown, hidden):
+    culprit = read(1, 9)
+    bars = violation_evidence(culprit, [*shown, *hidden, culprit]).bars
+    assert [bar.start for bar in bars] == sorted(operation.start for operation in (*shown, culprit))
+    assert [bar.start for bar in bars if bar.violation] == [culprit.start]
+
+
+def test_the_timeline_tells_outcomes_apart_and_shows_values_as_the_caller_names_them():
+    operations = [put(1, 1, REFUSED), put(2, 2), put(3, 3.95, UNKNOWN), read(1, 4)]
+    labels = [bar.label for bar in violation_evidence(operations[-1], operations, lambda value: f"v{value}").bars]
+    assert labels == ["write v1 (failed)", "write v2", "write v3 (indeterminate)", "read v1"]
+
+
+@pytest.mark.parametrize(
+    ("operations", "notes"),
+    [([FIRST, read(0, 4)], 2), ([FIRST, put(0, 2), read(1, 4)], 1)],
+    ids=["it was read", "it was only written"],
+)
+def test_the_initial_value_gets_a_note_only_if_an_operation_saw_it(operations, notes):
+    assert len(violation_evidence(operations[-1], operations).notes) == notes
