@@ -72,12 +72,23 @@ def test_watch_counts_agree_with_a_naive_count(delivery):
     assert finding.metrics["missing"] == max(delivery, default=0) - len(set(delivery))
 
 
-def test_an_indeterminate_write_must_reach_all_watchers_or_none():
-    without = [1, 2, 4, 5]
-    codes = [
-        watch_finding(*two, acknowledged=without).exit_code for two in ((ALL, ALL), (without, without), (ALL, without))
-    ]
-    assert codes == [0, 0, 5]
+WITHOUT_3 = [1, 2, 4, 5]
+
+
+@pytest.mark.parametrize(
+    ("deliveries", "status", "missing"),
+    [
+        pytest.param((ALL, ALL), "passed", 0, id="all"),
+        pytest.param((WITHOUT_3, WITHOUT_3), "passed", 0, id="none"),
+        pytest.param((ALL, WITHOUT_3), "failed", 1, id="only the first"),
+        pytest.param((WITHOUT_3, ALL), "failed", 1, id="only the second"),
+    ],
+)
+def test_an_indeterminate_write_must_reach_all_watchers_or_none(deliveries, status, missing):
+    timed_out = op(Kind.WATCH_PUT, 3, 3.5, value=3, outcome=UNKNOWN)  # without a response, it has no revision
+    finding = check_watches(history([*watched(*deliveries, acknowledged=WITHOUT_3), timed_out]))
+    assert (finding.status, finding.metrics["missing"], finding.metrics["wrong"]) == (status, missing, 0)
+    assert finding.metrics["writes"] == len(WITHOUT_3)
 
 
 def test_blocking_queries_may_skip_values_but_not_alter_them():
