@@ -2,23 +2,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
+
+import msgspec
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import exact_per_cent, milliseconds, rate, three_digits
+from confman_tui.core.text.numbers import count, exact_per_cent, milliseconds, rate, three_digits
 from confman_tui.measurement.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.node_work import node_timings_note
-from confman_tui.presentation.tables.run_tables import operations_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import one_line
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.settings.scenarios import builtin_names, by_name
+from confman_tui.settings.workload import OperationKind
 
-_COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
-_OPTIONAL_COLUMNS = ("keys", "p95 ms", "max ms", "requests", "p99 ms")
+
+class ResultColumn(msgspec.Struct, frozen=True):
+    """One column of the table. A row gives its cells by the columns' titles, and leaves out those that are empty."""
+
+    title: str
+    rank: int = 0
+    """When the table is too narrow, the column with the highest rank is dropped first. 0: the column is required."""
+    latency: str = ""
+    """For a column of latencies, the field that has the microseconds. All rows with latencies then get this cell."""
+
+
+COLUMNS = (
+    ResultColumn("scenario"),
+    ResultColumn("requests", rank=2),
+    ResultColumn("failed"),
+    ResultColumn("req/s"),
+    ResultColumn("p50 ms", latency="p50_us"),
+    ResultColumn("p95 ms", rank=4, latency="p95_us"),
+    ResultColumn("p99 ms", rank=1, latency="p99_us"),
+    ResultColumn("max ms", rank=3, latency="max_us"),
+    ResultColumn("keys", rank=5),
+)
+_Cells = dict[str, str]
+_GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
 _REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum"
@@ -28,9 +53,9 @@ _REPEATS_BREAKDOWN_LEGEND = f"{_REPEATS_LEGEND}; indented rows: the last run"
 def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *, brief: bool = False) -> Table:
     """Tabulate each scenario, with the medians of a repeated one, and below it its operations. A ``brief``
     table lacks the legend, and has the causes of failure, for which a brief page has no table."""
-    rows = []
+    rows: list[_Cells] = []
     for label, result in zip(labels, results, strict=True):
-        rows += [_scenario_row(result, label), *_breakdown_rows(result)]
+        rows += [_scenario_row(result, label), *_operation_rows(result), *_uncorrected_rows(result)]
         if brief:
             rows += _cause_rows(result)
     legends = []
@@ -41,52 +66,82 @@ def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *,
         legends.append(_OPEN_LOOP_LEGEND)
     if not brief:
         legends += [_COLUMN_LEGEND, *dict.fromkeys(result.workload for result in results)]
-    return Table("", _COLUMN_TITLES, rows, legends, optional_columns=_OPTIONAL_COLUMNS)
+
+    titles = tuple(column.title for column in COLUMNS)
+    cells = [tuple(row.get(title, "") for title in titles) for row in rows]
+    by_rank = sorted(COLUMNS, key=lambda column: column.rank, reverse=True)
+    optional = tuple(column.title for column in by_rank if column.rank)
+    return Table("", titles, cells, legends, optional_columns=optional)
 
 
 def breakdown_table(result: ScenarioResult, label: str) -> Table:
     """Tabulate what the tiles of a single scenario leave out: its operations and repeats, if it has any."""
     outcome = result.outcome
     has_failed_repeats = len(result.repeats) > 1 and any(run.failures for run in result.repeats)
-    if operations_table(result) or outcome.uncorrected is not None or has_failed_repeats:
+    if _lists_operations(result) or outcome.uncorrected is not None or has_failed_repeats:
         return scenarios_table([result], [label], brief=True)
     return NO_TABLE
 
 
-def _scenario_row(result: ScenarioResult, label: str) -> tuple[str, ...]:
+def _scenario_row(result: ScenarioResult, label: str) -> _Cells:
     runs = repetitions_of(result)
     # summed, because a median would hide the failures of a single run
     requests = sum(run.requests for run in runs)
     failures = sum(run.failures for run in runs)
-    return (
-        label,
-        f"{requests:,}",
-        _failure_count_text(failures, requests),
-        rate(median_of(result, "rps")),
-        *(milliseconds(median_of(result, metric)) for metric in ("p50_us", "p95_us", "p99_us", "max_us")),
-        "-" if result.entries_before < 0 else f"{result.entries_before:,}",
-    )
+    return {
+        "scenario": label,
+        "requests": f"{requests:,}",
+        "failed": _failure_count_text(failures, requests),
+        "req/s": rate(median_of(result, "rps")),
+        "keys": "-" if result.entries_before < 0 else f"{result.entries_before:,}",
+        **_latency_cells(partial(median_of, result)),
+    }
 
 
-def _breakdown_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
-    outcome = result.outcome
-    rows = [(f"  {kind}", *cells, "") for kind, *cells in operations_table(result).rows]
-    if (actual := outcome.uncorrected) is not None:
-        latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
-        rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
-    return rows
+def _lists_operations(result: ScenarioResult) -> bool:
+    """Return False for a built-in scenario that has only one kind of operation, or only gets and puts."""
+    kinds = result.outcome.operations.keys()
+    return bool(result.workload) or not (len(kinds) == 1 or kinds <= _GET_AND_PUT)
 
 
-def _cause_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
+def _operation_rows(result: ScenarioResult) -> list[_Cells]:
+    """Return a row for each kind of operation, or for each name of a locustfile's requests."""
+    if not _lists_operations(result):
+        return []
     outcome = result.outcome
     return [
-        (f"  {cause}", "", _failure_count_text(count, outcome.requests), *[""] * 6)
-        for cause, count in failure_rows(outcome.failures_by_cause, outcome)
+        {
+            "scenario": f"  {name}",
+            "requests": count(operation.requests),
+            "failed": count(operation.failures),
+            "req/s": rate(outcome.rps_of(operation)),
+            **_latency_cells(partial(getattr, operation)),
+        }
+        for name, operation in (outcome.named or outcome.operations).items()
     ]
 
 
-def _failure_count_text(count: int, requests: int) -> str:
-    return f"{count:,} ({exact_per_cent(count, requests)})" if count else "0"
+def _uncorrected_rows(result: ScenarioResult) -> list[_Cells]:
+    uncorrected = result.outcome.uncorrected
+    if uncorrected is None:
+        return []
+    return [{"scenario": "  uncorrected", **_latency_cells(partial(getattr, uncorrected))}]
+
+
+def _cause_rows(result: ScenarioResult) -> list[_Cells]:
+    outcome = result.outcome
+    return [
+        {"scenario": f"  {cause}", "failed": _failure_count_text(failures, outcome.requests)}
+        for cause, failures in failure_rows(outcome.failures_by_cause, outcome)
+    ]
+
+
+def _latency_cells(microseconds_of: Callable[[str], float | None]) -> _Cells:
+    return {column.title: milliseconds(microseconds_of(column.latency)) for column in COLUMNS if column.latency}
+
+
+def _failure_count_text(failures: int, requests: int) -> str:
+    return f"{failures:,} ({exact_per_cent(failures, requests)})" if failures else "0"
 
 
 def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNames) -> list[str]:

@@ -57,9 +57,6 @@ _USAGE_LABELS = {
 _PERCENT_GAUGES = ("engine_cpu", "engine_wait", "program_cpu", "machine_cpu")
 _UNKNOWN_MEMBER = "(unknown)"
 _MAX_WRONG_KEYS = 20
-_HEADING = ("operation", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms")
-"""The column titles of `operations_table`."""
-_GET_AND_PUT = {OperationKind.GET, OperationKind.PUT}
 
 
 def format_metric(metric: str, value: float | None) -> str:
@@ -96,7 +93,11 @@ def run_overview_table(result: ScenarioResult) -> Table:
 
 
 def latency_table(result: ScenarioResult) -> Table:
-    """Tabulate the percentiles, without those that can only be the maximum of so few requests."""
+    """Tabulate the percentiles, without those that can only be the maximum of so few requests.
+
+    Among 50 requests, p99 is the slowest request, so its cell stays empty. Each column goes by its own count: a mixed
+    run may have enough reads for a percentile, and too few writes. A row that is left without any cell is dropped.
+    """
     outcome = result.outcome
     if outcome.max_us is None:
         return NO_TABLE
@@ -292,18 +293,6 @@ def _usage_row(label: str, used: MeanAndMax, *, is_share: bool) -> tuple[str, st
 def node_cpu_table(use: GeneratorUse | None, name_of: NodeNames) -> Table:
     """Tabulate the part of `resource_usage_table` that is about the cluster."""
     return resource_usage_table(use and replace(use, gauges={}, worker_cpu={}), name_of, "Nodes")
-
-
-def operations_table(result: ScenarioResult) -> Table:
-    """Tabulate each operation or locustfile request name; empty for built-in scenarios that only get and put."""
-    outcome = result.outcome
-    if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _GET_AND_PUT):
-        return NO_TABLE
-    rows = []
-    for kind, part in (outcome.named or outcome.operations).items():
-        latencies = map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us))
-        rows.append((kind, count(part.requests), count(part.failures), rate(outcome.rps_of(part)), *latencies))
-    return Table("Operations", _HEADING, rows, (result.workload,), optional_columns=("p95 ms", "max ms", "requests"))
 
 
 def live_operations_table(sample: SecondSample | None) -> Table:
