@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import socket
 from itertools import accumulate, cycle, islice, pairwise
 from pathlib import Path
 from random import Random
@@ -139,10 +140,26 @@ async def test_a_port_without_a_listener_is_refused():
         assert (poll.kind, poll.detail) == (PollKind.REFUSED, "connection refused")
 
 
-async def test_a_name_that_does_not_resolve_is_an_error_in_words():
+def fail_every_lookup(monkeypatch, error_number):
+    """A real resolver says "no such name" only if it reaches a name server."""
+
+    def look_up(*arguments, **options):
+        raise socket.gaierror(error_number, "the lookup failed")
+
+    monkeypatch.setattr(socket, "getaddrinfo", look_up)
+
+
+async def test_a_name_that_does_not_resolve_is_an_error_in_words(monkeypatch):
+    fail_every_lookup(monkeypatch, socket.EAI_NONAME)
     poll = await one_poll("http://nowhere.invalid:6100")
     assert poll.kind is PollKind.ERROR
     assert "resolve" in poll.detail
+
+
+async def test_a_name_server_out_of_reach_says_nothing_about_the_node(monkeypatch):
+    fail_every_lookup(monkeypatch, socket.EAI_AGAIN)
+    poll = await one_poll("http://nowhere.invalid:6100")
+    assert poll.kind is PollKind.NOT_SENT
 
 
 async def test_a_listener_that_hangs_up_is_reset():
