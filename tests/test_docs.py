@@ -40,7 +40,7 @@ def shell_lines():
 def test_every_key_has_one_row_of_its_own():
     tables = MANUAL["dashboard"].partition("## Keys")[2]
     cells = [cell for cell in re.findall(r"^\| (.+?) \|", tables, flags=re.MULTILINE) if cell != "key"]
-    keys = {format_key(action.key).replace("−", "-") for action in ACTIONS}
+    keys = {format_key(action.key).replace("−", "-") for action in ACTIONS if action.key}
     keys |= {"A", "tab", "esc", "home", "end", "pgup", "pgdn", "↑", "↓", "^L"}
     assert sorted(cells) == sorted(f"`{key}`" for key in keys)
 
@@ -53,6 +53,11 @@ def test_the_readme_has_the_default_scenarios_with_their_keys_and_lengths():
     rows = re.findall(r"^\| `(\d)` \| (\S+) \| .* for (\d+) s \|$", README, flags=re.MULTILINE)
     defaults = [scenario for scenario in CATALOGUE if scenario.in_suite]
     assert rows == [(scenario.key, scenario.name, f"{scenario.duration_s:g}") for scenario in defaults]
+
+
+def test_the_manual_has_every_scenario_with_its_users_and_length():
+    rows = re.findall(r"^\| (\S+) \| (\d+) \| (\d+) \|", MANUAL["load"], flags=re.MULTILINE)
+    assert sorted(rows) == sorted((one.name, str(one.users), f"{one.duration_s:g}") for one in CATALOGUE)
 
 
 def test_every_exit_code_has_its_row():

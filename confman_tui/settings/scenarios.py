@@ -59,7 +59,7 @@ class Scenario:
     """A named load to benchmark: how many users send which workload, to which nodes and for how long."""
 
     key: str
-    """The hotkey that starts the scenario in the TUI."""
+    """The hotkey that starts the scenario in the TUI. Empty: a click or the command palette starts it."""
     name: str
     users: int
     duration_s: float

@@ -101,10 +101,11 @@ def actions_by_command(table: KeyTable) -> ActionsByCommand:
 
 
 def bindings(table: KeyTable) -> list[BindingType]:
-    table_bindings: list[BindingType] = [
-        Binding(action.key, action.command, action.label, show=False, tooltip=action.help, id=action.id)
-        for action in table.actions
-    ]
+    table_bindings: list[BindingType] = []
+    for action in table.actions:
+        # Textual remaps only what is bound, so an action without a key is bound to a key that no keyboard has.
+        key = action.key or f"unbound-{action.id}"
+        table_bindings.append(Binding(key, action.command, action.label, show=False, tooltip=action.help, id=action.id))
     fixed_bindings: list[BindingType] = [
         Binding("colon", "command_palette", "commands", show=False),
         # The terminal is in raw mode, so ^C arrives as a key, not as a signal.

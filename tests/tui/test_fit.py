@@ -46,9 +46,10 @@ async def test_zooming_leaves_the_fitted_axis_and_escape_returns(tmp_path):
 
 @pytest.mark.heavy
 async def test_every_scenario_and_placeholder_can_be_read_at_80_by_24(tmp_path):
+    with_key = [scenario for scenario in CATALOGUE if scenario.key]
     async with open_screen(tmp_path, (80, 24)) as board:
-        await board.press(*(scenario.key for scenario in CATALOGUE), "t")
-        for scenario in CATALOGUE:
+        await board.press(*(scenario.key for scenario in with_key), "t")
+        for scenario in with_key:
             assert f"›{scenario.key}    {scenario.name}" in board.text()
             await board.press("down")
         await board.press("u")

@@ -62,12 +62,13 @@ async def running(board):
 
 @pytest.mark.heavy
 async def test_each_scenarios_key_starts_it(tmp_path):
+    with_key = [scenario for scenario in CATALOGUE if scenario.key]
     async with open_screen(tmp_path, (120, 50)) as board:
-        for scenario in CATALOGUE:
+        for scenario in with_key:
             await board.press(scenario.key)
-        assert board.asked("run_scenarios") == [("run_scenarios", (scenario.name,)) for scenario in CATALOGUE]
+        assert board.asked("run_scenarios") == [("run_scenarios", (scenario.name,)) for scenario in with_key]
         await board.press("t")
-        assert board.text().count("queued") == len(CATALOGUE)
+        assert board.text().count("queued") == len(with_key)
 
 
 async def test_a_starts_the_suite_in_turn(tmp_path):

@@ -18,7 +18,7 @@ async def test_each_scenario_is_offered_once_after_all_defaults(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.drawn()
         text = board.text()
-        for scenario in CATALOGUE:
+        for scenario in (scenario for scenario in CATALOGUE if scenario.key):
             assert len(re.findall(rf" {scenario.key} +{scenario.name} ", text)) == 1 == text.count(f" {scenario.name} ")
         assert re.search(r"─ scenarios ─.*\n│ a +all defaults", text)
         for gone in (" run  ", "throughput", "latency", "histogram", "no verdict", "has run yet"):

@@ -11,7 +11,7 @@ from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.faults.relay_advice import can_use_relay
-from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
+from confman_tui.tui.keys.table import ACTIONS, NO_KEY, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.state.rows import Row, row_of_result
 from confman_tui.tui.state.steps import ListedStep
@@ -95,6 +95,11 @@ class KeyContext:
 
 
 def why_unavailable(action: str, context: KeyContext) -> str | None:
+    """Return the sentence that says why the action's key does nothing now, or None if the key works.
+
+    The most lasting reason comes first. In a watch, ``k`` says that the watch is read-only, also while there is no
+    leader to kill.
+    """
     state = context.state
     if context.quitting:
         return _why_unavailable_while_quitting(action, state)
@@ -206,9 +211,11 @@ def _why_details_unavailable(row: Row | ListedStep | None, state: UiState) -> st
     if isinstance(row, ListedStep):
         has_details = row.result is not None or (row.is_running and state.running_row is not None)
         return None if has_details else f"There are no details of {row.name} yet."
-    return (
-        None if row.start_event is not None else f"{row.scenario.name} has not run yet; {row.scenario.key} starts it."
-    )
+    if row.start_event is not None:
+        return None
+    if row.scenario.key == NO_KEY:
+        return f"{row.scenario.name} has not run yet."
+    return f"{row.scenario.name} has not run yet; {row.scenario.key} starts it."
 
 
 def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
@@ -247,6 +254,12 @@ def why_drill_unavailable(state: UiState) -> str | None:
 
 
 def drill_obstacle(state: UiState) -> DrillObstacle | None:
+    """Return why no drill can start now, or None.
+
+    A drill takes the leader away, so it needs three voters and every node. If a node is missing, the text names the
+    key that brings it back only where this program can do that: the node has one of our faults, or is a node of the
+    demo or launched cluster that has ended by itself.
+    """
     config = state.config
     if config is not None and not config.faults:
         return DrillObstacle("needs --fault-cmd", f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}")
@@ -284,6 +297,11 @@ def _could_have_relay(state: UiState) -> bool:
 
 
 def _why_fault_action_unavailable(action: str, state: UiState, selected_node: str | None) -> str | None:
+    """Return why a key can't inject or undo a fault now, or None.
+
+    Undoing is decided first, because it is allowed during a drill, while new faults are not. The pause key resumes a
+    paused node, and then needs no leader: the paused node may well have been the leader.
+    """
     if state.view is None or state.config is None or state.is_offline:
         return "No cluster is connected."
     if not state.config.faults:

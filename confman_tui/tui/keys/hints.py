@@ -222,17 +222,23 @@ def available_key_hints(
             offered.append(KeyHint(key, label, rank, action.id, action.help, short_label=short_label))
         else:
             offered_groups.add(group)
-            keys = [
-                table.shown_key(action_id, keymap)
-                for action_id in group
-                if action_id.removeprefix(RUN_ACTION_PREFIX) not in context.state.unsupported
-            ]
+            keys = _keys_of_group(group, table, keymap, context.state)
             on_click = group[0] if why_not(group[0], context) is None else group[1]
             if group[0].startswith(RUN_ACTION_PREFIX):
                 on_click = CHOOSE_RUN
             second = table.by_id[group[1]] if len(group) == 2 else None
             offered.append(KeyHint(_join_keys(keys), label_by_group[group], rank, on_click, action.help, second=second))
     return _with_pane_keys(offered, context)
+
+
+def _keys_of_group(group: Sequence[str], table: KeyTable, keymap: Mapping[str, str], state: UiState) -> list[str]:
+    """Return the displayed keys of a group's actions, except for scenarios that are unsupported or never had a key."""
+    keys = []
+    for action_id in group:
+        never_had_key = not table.by_id[action_id].key and action_id not in keymap
+        if not never_had_key and action_id.removeprefix(RUN_ACTION_PREFIX) not in state.unsupported:
+            keys.append(table.shown_key(action_id, keymap))
+    return keys
 
 
 def _with_pane_keys(offered: list[KeyHint], context: KeyContext) -> tuple[KeyHint, ...]:

@@ -15,6 +15,8 @@ from confman_tui.settings.workload import OperationKind
 RUN_ACTION_PREFIX = "run."
 """Followed by a scenario's name, the ID of the action that runs it."""
 RARE_RANK = 12
+NO_KEY = "–"
+"""What is displayed in place of the key of an action that has none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +25,7 @@ class Action:
 
     id: str
     key: str
+    """Empty for a scenario without a key; the settings file can still give it one."""
     label: str
     """One to three words, for the key bar."""
     help: str
@@ -218,9 +221,9 @@ def binding_ids() -> frozenset[str]:
 
 
 def format_key(key: str) -> str:
-    """Format comma-separated Textual key names for display: the first key, or a dash if there is none."""
+    """Format comma-separated Textual key names for display: the first key, or `NO_KEY` if there is none."""
     if not key:
-        return "–"
+        return NO_KEY
     first = key.split(",")[0].strip()
     is_function_key = first[0] == "f" and first[1:].isdigit()
     if is_function_key:
@@ -257,4 +260,6 @@ def key_help_text() -> str:
 def _key_text(key: str) -> str:
     """Return a Textual key name, followed by its displayed form if that differs: ``question_mark (?)``."""
     shown = format_key(key)
+    if not key:
+        return shown
     return key if shown.lower() == key else f"{key} ({shown})"

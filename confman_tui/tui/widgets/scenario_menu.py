@@ -13,7 +13,7 @@ from textual.events import Click
 from confman_tui.settings.scenarios import Scenario, default_scenarios
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.availability import drill_obstacle
-from confman_tui.tui.keys.table import describe_load, describe_mix, shown_key
+from confman_tui.tui.keys.table import NO_KEY, describe_load, describe_mix, shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import GAP, clean, fit, pad
@@ -96,7 +96,9 @@ class ScenarioMenu(FrameLines):
         key_width = max(cell_len(entry.key) for entry in entries) + len(GAP)
         name_width = max(cell_len(entry.name) for entry in entries) + len(GAP)
         max_columns = max(width // (key_width + name_width), 1)
-        layouts = list(_layouts(suite, scenarios, others, max_columns))
+        # Where not all entries fit, the scenarios without a key give way. The command palette still has them.
+        with_key = [entry for entry in scenarios if entry.key != NO_KEY]
+        layouts = [*_layouts(suite, scenarios, others, max_columns), *_layouts(suite, with_key, others, max_columns)]
         self._lines = next((lines for lines in layouts if len(lines) <= height), layouts[-1])
 
         def cell(entry: MenuEntry, columns: int) -> Content:

@@ -8,8 +8,7 @@ from tests.support.reference import fields, flags, samples
 
 with tempfile.TemporaryDirectory() as scratch:
     written = fields.collect([*samples.made(Path(scratch, "made")), *samples.of_real_runs(Path(scratch, "real"))])
-for page in flags.PAGES:
-    page.write_text(flags.updated(page.read_text(encoding="utf-8")), encoding="utf-8")
+flags.update_pages()
 for page in fields.PAGES:
     page.write_text(fields.updated(page.read_text(encoding="utf-8"), written), encoding="utf-8")
 sys.exit("\n".join(fields.undocumented(written)) or 0)

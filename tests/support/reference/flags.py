@@ -1,4 +1,4 @@
-"""The tables of flags and of threshold metrics."""
+"""The tables of flags and of threshold metrics. Run this module to update only them, which is quick."""
 
 from itertools import groupby
 
@@ -12,6 +12,11 @@ from tests.support.reference.blocks import MANUAL, replace_blocks, table
 
 PAGES = (MANUAL / "settings.md", MANUAL / "metrics.md")
 GROUPS = {name: tuple(settings) for name, settings in groupby(SETTINGS, key=lambda setting: setting.group)}
+
+
+def update_pages() -> None:
+    for page in PAGES:
+        page.write_text(updated(page.read_text(encoding="utf-8")), encoding="utf-8")
 
 
 def updated(text: str) -> str:
@@ -53,3 +58,7 @@ def _commands(commands: frozenset[str]) -> str:
     named = [name for name in (BENCH, *SUBCOMMANDS) if name in commands and not (load and name in LOAD_COMMANDS)]
     labels = ["*run*" if name == BENCH else name for name in named]
     return ", ".join(["*load*", *labels] if load else labels)
+
+
+if __name__ == "__main__":
+    update_pages()

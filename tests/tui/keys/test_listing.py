@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.tui.keys.keymap import check_keymap
-from confman_tui.tui.keys.table import ACTIONS, key_help_text
+from confman_tui.tui.keys.table import ACTIONS, NO_KEY, key_help_text
 
 
 def test_each_action_has_a_line_that_the_settings_file_takes():
@@ -19,8 +19,8 @@ def test_each_action_has_a_line_that_the_settings_file_takes():
     assert {len(found) for found in lines.values()} == {1}
     table = "\n".join("{} = '{}'".format(*line.split()[:2]) for (line,) in lines.values())
     keys = tomllib.loads(table)
-    assert keys == {action.id: action.key for action in ACTIONS}
-    check_keymap(keys)
+    assert keys == {action.id: action.key or NO_KEY for action in ACTIONS}
+    check_keymap({action_id: key for action_id, key in keys.items() if key != NO_KEY})
 
 
 def test_the_example_keymap_is_valid():
