@@ -82,9 +82,9 @@ class Outage:
     end_uncertainty_s: float = 0.0
     """The error (±) of each edge, which add up to ``uncertainty_s``. Early versions saved neither."""
     parts: tuple[DowntimePart, ...] = ()
-    """Its causes in their order, whose lengths add up to ``seconds``. Empty if they are not known."""
+    """The outage divided by cause, in order of time. The lengths add up to ``seconds``. Empty if not known."""
     diagnosis: ElectionDiagnosis | None = None
-    """That of its election or, if it had none and was long enough, its own."""
+    """The diagnosis of the outage's election. An outage without an election has its own, if it was long enough."""
     had_election: bool = False
     unobserved_s: float = 0.0
     """This program's own stall, which ``seconds`` leaves out. The downtime may have been that much longer."""
@@ -108,7 +108,7 @@ class Outage:
         return main_reason(self.parts, self.reason)
 
     def began_before(self, at: float) -> bool:
-        """Return whether it began so much earlier that nothing at this time can have caused it."""
+        """Return whether the outage began so long before ``at`` that an event at that time can't have caused it."""
         return self.start + (self.start_uncertainty_s or self.uncertainty_s) + SAME_ONSET_S < at
 
     def outlasts(self, load_ended: float) -> bool:
@@ -124,7 +124,8 @@ class Outage:
 
 
 def cause_in_place_of_advice(outages: Sequence[Outage]) -> str:
-    """Return the label of the longest outage's cause, if a longer request timeout would only hide that."""
+    """Return the label of the longest outage's diagnosed cause, to show instead of the advice to raise the request
+    timeout. It is empty if there is no such cause, or if the cluster may only have been slow."""
     diagnosis = max(outages, key=lambda outage: outage.seconds).own_diagnosis if outages else None
     return "" if diagnosis is None or diagnosis.may_be_only_slow else diagnosis.label
 
@@ -146,8 +147,18 @@ class _UnknownCause(DowntimePart):
 
 
 def parts_of_all(outages: Sequence[Outage]) -> list[DowntimePart]:
-    """Return parts that add up to these outages, also to those without a known cause. Return none if no cause is known,
-    or if an outage has a reason but was not divided."""
+    """Return parts that add up to the total of these outages, so that a text can divide that total by cause.
+
+    A total may have a single cause only if all its outages have that cause. So an outage without parts gets one too.
+    Beside 1.5 s without a leader, an outage of 0.5 s gives:
+
+    - "no leader for 1.50 s, cause unknown for 0.50 s", if nothing explains it;
+    - "no leader for 1.50 s", if a fault, an election or a diagnosis explains it: its part has no kind, and is not
+      named.
+
+    The list is empty if no outage has parts or is this program's own stall. It is also empty if an outage has a reason
+    but no parts. The text then counts the reasons instead: "no leader (1 of the 2)".
+    """
     parts: list[DowntimePart] = []
     for outage in outages:
         if outage.cause == OWN_STALL_CAUSE:
@@ -188,4 +199,4 @@ class StuckNode(msgspec.Struct, frozen=True):
 
     node: str
     state: str
-    """What follows its name, such as ``was not applying the log``."""
+    """The words that follow the node's name in a sentence, such as ``was not applying the log``."""

@@ -112,7 +112,7 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     reasons: tuple[str, ...] = ()
     """The short forms of all reasons, most severe first."""
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
-    """The case, if ``generator-bound`` is among the reasons."""
+    """What limited the load, if ``generator-bound`` is among the reasons."""
 
     @property
     def stall(self) -> ClientStall | None:
@@ -218,7 +218,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
     writer_identity: str = ""
-    """Shows that it is the same process although the wall clock was set, which moves its start time."""
+    """Identifies the writing process even after the wall clock was set, which moves a process's start time."""
     metrics: ManifestMetrics = msgspec.field(default=ManifestMetrics(), name="figures")
     """The run's main metrics and its verdict."""
     watch_reasons: tuple[ExitReason, ...] = ()
@@ -339,7 +339,11 @@ def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
 
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:
-    """Return totals over the steps; throughput and p99 are set only for a capacity search, from its best trial."""
+    """Return the totals over the steps of a series.
+
+    The steps have different loads, so a series has no single throughput or p99. A capacity search has those of its best
+    trial. ``lost`` counts only the steps whose read-back was conclusive; without any, it is None and not 0.
+    """
     results = series.results
     verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
     found = series.capacity

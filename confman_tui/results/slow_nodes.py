@@ -25,18 +25,18 @@ class Outlier(NamedTuple):
 
 
 class SlowNode(NamedTuple):
-    """At least one of ``p50`` and ``fsync`` is set."""
+    """A node that stands out. At least one of ``p50`` and ``fsync`` is set."""
 
     node: str
     p50: Outlier | None
-    """Of the requests that were sent to it."""
+    """The median latency of the requests that were sent to the node."""
     fsync: Outlier | None
-    """Its mean time."""
+    """The mean time of the node's fsyncs."""
 
 
 def _outlier(own_us: float | None, others_us: Collection[float]) -> Outlier | None:
-    """Return None unless the time is far above the others' median. With 13, 210 and 190 ms, both slow nodes are
-    outliers, because of two other nodes the faster one counts. A node without others is never one."""
+    """Return None unless ``own_us`` is far above the median of ``others_us``, and also if there are no others. Of two
+    other nodes, the faster is the median: with 13, 210 and 190 ms, both slow nodes are outliers."""
     if own_us is None or not others_us:
         return None
     usual_us = median_low(others_us)
@@ -56,8 +56,16 @@ def is_outlier(sample: SecondSample, node: str) -> bool:
 
 
 def slow_nodes(run: ScenarioResult) -> list[SlowNode]:
-    """Return the nodes that stand out in a run, or in the last of its repeats. Behind a load balancer, the requests are
-    those of each member."""
+    """Return the nodes that stand out in a run, or in the last of its repeats.
+
+    A node stands out if its time is at least 3 times the median of the other nodes, and 20 ms above it. Two times are
+    compared:
+
+    - The p50 of the requests that the node served, among nodes with at least 5 successes and a similar share of writes.
+      Behind a load balancer, the requests are counted by member instead of by endpoint.
+    - The node's own mean fsync time, if the run wrote anything. The targets of faults are left out, because a paused
+      node times its pause, and so are restarted nodes.
+    """
     served = [
         totals
         for totals in run.outcome.by_member or run.outcome.by_node

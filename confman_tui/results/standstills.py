@@ -38,18 +38,18 @@ class StandstillEffect(msgspec.Struct, frozen=True):
     """What a standstill explains of one second."""
 
     failures: int
-    """How many of the failed requests it may have caused."""
+    """How many of the second's failed requests the standstill may have caused."""
     client_stall_s: float
-    """The second's client stall without it."""
+    """The second's client stall, less the time of the standstill."""
 
 
 class StandstillLog:
-    """Takes all samples of one run, in order."""
+    """Collects the standstills of one run. It must be given all of the run's samples, in order."""
 
     def __init__(self) -> None:
         self._standstills: deque[Period] = deque(maxlen=_MAX_STANDSTILLS)
         self._worker_missing: Period | None = None
-        """The latest seconds, if each lacks the report of a worker. If that returns, it tells when it stood still."""
+        """The time since a worker's reports are missing. A worker that returns reports its standstill itself."""
         self._usual_backlog = 0
         self._lowest_backlog = 0
         self._seconds_left_to_shrink = 0
@@ -74,7 +74,17 @@ class StandstillLog:
         ]
 
     def add(self, sample: SecondSample) -> StandstillEffect | None:
-        """Add the next sample. Return None unless a standstill has disturbed it."""
+        """Add the next sample, and return what a standstill explains of it; None if no standstill has disturbed it.
+
+        A sample is disturbed in four cases:
+
+        - It contains a standstill.
+        - It begins within 0.5 s after a standstill, or has a request that spans one.
+        - An open loop is still working off the requests that became due in a standstill.
+        - A worker's report is missing. That worker may be standing still, which it can report only afterwards.
+
+        An undisturbed sample gives the usual backlog, by which the end of the catching up is recognised.
+        """
         self._standstills += sample.standstills
         if not sample.lacks_worker:
             self._worker_missing = None
@@ -105,8 +115,8 @@ class StandstillLog:
         )
 
     def _follow_backlog(self, backlog: int, *, follows_standstill: bool) -> None:
-        """An open loop catches up until its backlog is as small as before. If that stops shrinking, the rest is the
-        cluster's."""
+        """Track whether an open loop is still catching up. That ends when the backlog is as small as before the
+        standstill, or has not shrunk for 3 samples: the cluster is then the cause of what remains."""
         if follows_standstill or (self._is_catching_up and backlog < self._lowest_backlog):
             self._lowest_backlog = backlog
             self._seconds_left_to_shrink = _SECONDS_TO_SHRINK

@@ -179,6 +179,7 @@ def change_text(change: RowChange) -> str:
     if change.is_in_per_cent:
         return words.change_text(change.row)
     metric = change.row.metric
+    # A speedup above 1 is a change for the better: a rise of throughput, but a fall of latency.
     has_risen = (change.speedup > 1) == metric.more_is_better
     if change.factor == inf:
         return "up from 0" if has_risen else "down to 0"
@@ -227,8 +228,15 @@ def changed_timings_text(comparisons: Sequence[RunComparison]) -> str:
 
 
 def _timing_changes(comparisons: Sequence[RunComparison]) -> Iterator[_TimingChange]:
-    """Yield the notable changes from the scenarios with a verdict. If those only read, and so have no timings, the
-    scenario with the most writes stands in."""
+    """Yield the nodes' timings that changed by a factor of 2 or more, in the direction of a verdict.
+
+    The timings are to suggest a cause. Suppose that the time to apply a write rises from 4 to 9 ms, and fsync falls
+    from 6 to 2 ms. With a verdict of worse, only the apply time is yielded; with better, only fsync; without either,
+    nothing.
+
+    The timings come from the scenarios that have the verdict. If those only read, and so have no timings, the scenario
+    with the most writes is used instead.
+    """
     writing = [comparison for comparison in comparisons if comparison.old.node_timings and comparison.new.node_timings]
     writing.sort(key=lambda comparison: sum(run.writes_ok for run in comparison.new.conditions))
     for verdict in _WORSE_AND_BETTER:

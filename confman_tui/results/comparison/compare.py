@@ -95,6 +95,11 @@ def _pool_repeats(manifest: Manifest, result: ScenarioResult) -> PooledSamples:
 def _compare_pooled(
     before: PooledSamples, after: PooledSamples, saved: Collection[Manifest], *, anyway: bool
 ) -> RunComparison:
+    """Compare two sides whose runs are pooled. Raises NotComparableError, unless ``anyway`` is set.
+
+    ``anyway`` alone takes no verdict away: a single run that is 9 times slower is still worse. But if the new run also
+    had another number of users, the noise band decides nothing, and the result lists the difference as a warning.
+    """
     name = _comparison_name(before, after)
     obstacles = _obstacles(before, after, anyway=anyway)
     reasons = list(chain.from_iterable(obstacles.values()))
@@ -116,6 +121,8 @@ def _compare_pooled(
     notes += notes_on_sides(old, new)
 
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
+    # An election after a kill can't be compared with one after a pause. A scenario has other metrics, so only those of
+    # its elections are dropped. For drills, such a difference is one of the obstacles.
     if not before.is_drill and before.faults and after.faults and before.faults != after.faults:
         metrics = [metric for metric in metrics if metric not in ELECTION_METRICS]
         faults = f"{_fault_kinds_text(before)} against {_fault_kinds_text(after)}"
@@ -157,7 +164,8 @@ def _use_one_rule_for_throughput(before: PooledSamples, after: PooledSamples) ->
 
 
 def _without_overruled_notes(notes: list[ComparisonNote], rows: Sequence[MetricComparison]) -> list[ComparisonNote]:
-    """Drop the advice to ignore a paced throughput if that has a verdict: the cluster then set it on one side."""
+    """Drop the advice to ignore a throughput that think time or a rate caps, if the throughput has a verdict. On one
+    side, the cluster was then the limit, and not the cap."""
     if any(row.metric == THROUGHPUT and row.better_side for row in rows):
         return [note for note in notes if note.rank is not NoteRank.PACE]
     return notes

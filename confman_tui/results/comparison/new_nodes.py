@@ -63,7 +63,7 @@ def _cold_by_commits(old: Sequence[Manifest], new: Sequence[Manifest]) -> dict[O
 
 
 def _commits_before(side: Sequence[Manifest]) -> int | None:
-    """Return the count of the side's middle run, among those that have one."""
+    """Return the median commit count with which the side's runs began; None if no run has recorded a count."""
     counts = [run.commits_before for run in side if run.commits_before is not None]
     return median_low(counts) if counts else None
 
@@ -131,8 +131,19 @@ def _served_s(side: Sequence[Manifest], loads: Sequence[Manifest]) -> float | No
 
 
 def _ran_earlier_on_same_nodes(other: Manifest, run: Manifest) -> bool:
-    """Return whether ``other`` has put load on the node processes of ``run``. Those are known by the time at which they
-    started or, if a run did not record that, only by their endpoints."""
+    """Return whether ``other`` has put load on the node processes of ``run``.
+
+    Endpoints alone don't identify the processes, since a restarted node keeps its endpoint and is cold again. So the
+    nodes' start times decide, as far as the runs have recorded them:
+
+    - Both runs have the same start time: the processes are the same.
+    - The times differ by up to 2 s, as when two commands have each looked the time up. The runs must also share an
+      endpoint, because another cluster may have been started at that moment.
+    - A time is missing, as for nodes on other machines. A shared endpoint is then taken as enough, unless ``other`` ran
+      on a cluster that this program started for it.
+
+    In the last two cases, ``other`` does not count if it is known to have begun before the nodes of ``run`` started.
+    """
     if other.started >= run.started:
         return False
     nodes_started = run.cluster.nodes_started
@@ -148,7 +159,7 @@ def _ran_earlier_on_same_nodes(other: Manifest, run: Manifest) -> bool:
 
 
 def _load_s(run: Manifest) -> float:
-    """Return the run's length with its warm-up. That of an aborted run is unknown, and counts as 0."""
+    """Return the run's length with its warm-up. An aborted run's length is unknown, and counts as 0."""
     length_s = run.warmup_s + (run.duration_s or 0.0)
     if run.ended is None:
         return length_s if run.complete else 0.0

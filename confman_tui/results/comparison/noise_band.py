@@ -108,8 +108,15 @@ def with_noise_band(
     are_repeats: bool = False,
     are_comparable: bool = True,
 ) -> MetricComparison:
-    """Give an undecided row its band, and its verdict if it is outside. With a verdict, it has the values of only the
-    runs that the verdict rests on. ``are_repeats`` means that a side has several runs in a row."""
+    """Give an undecided row its band, and a verdict if its change is outside the band.
+
+    A row is one metric of the comparison. With a verdict, it has the values of only the runs that the verdict rests on.
+    ``are_repeats`` means that a side has several runs in a row.
+
+    A run with a flaw, such as an election, does not show the cluster's speed. If one of three repeats had an election,
+    the other two stand for their side. If all three had one, the row gets no verdict, and its ``left_out`` says why.
+    The same goes for runs that are too short, and for sides that the user compares although they are not comparable.
+    """
     if row.verdict not in UNDECIDED_VERDICTS or row.shift is None:
         return row
     old_runs = _Runs(old, is_cold="old" in cold_sides)
@@ -131,6 +138,15 @@ def with_noise_band(
 
 
 def _decided(row: MetricComparison, band: NoiseBand, old: _Runs, new: _Runs) -> MetricComparison:
+    """Give the row a verdict if its change is outside the band, unless one of three things speaks against that:
+
+    - The side that looks faster has a much slower node. The leader's p50 falls from 2 ms to 0.4 ms, and a follower's
+      rises from 2 ms to 51 ms. The leader then serves most reads, so the p50 of all reads looks better.
+    - The metric is the client stall, and the slower side had failed requests on cold nodes or a busy machine. Those
+      conditions can excuse the failures, and so also the time that users lost to them.
+    - The sides' ranges overlap. With p50s of 10, 10 and 50 ms against 40, 40 and 40 ms, the median is 4 times as long,
+      but the slowest run is an old one.
+    """
     metric = row.metric
     old_values = old.values(metric)
     new_values = new.values(metric)
@@ -160,7 +176,7 @@ def _decided(row: MetricComparison, band: NoiseBand, old: _Runs, new: _Runs) -> 
 
 
 def _flaw_of_all(metric: ComparedMetric, samples: Sequence[Sample]) -> Flaw | ClusterIncident | None:
-    """Return the first run's flaw if no run without a flaw has the metric."""
+    """Return the flaw of the first run that has the metric, if all runs that have the metric are flawed."""
     flaws = [_flaw_for(metric, sample) for sample in samples if sample.values.get(metric.name) is not None]
     return flaws[0] if flaws and all(flaws) else None
 
@@ -182,7 +198,15 @@ def _flaw_for(metric: ComparedMetric, sample: Sample) -> Flaw | ClusterIncident 
 
 
 def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: bool) -> NoiseBand | None:
-    """Return None for a metric that can get no verdict from so few runs, or with such small values."""
+    """Return the metric's band; None if the metric can get no verdict from so few runs, or with such small values.
+
+    The band's base depends on what the runs show of their own scatter:
+
+    - Runs without ranges (see `have_ranges`) show nothing of it. Only throughput and p50 get a band, of 2.5.
+    - With repeats whose ranges are apart, what is left to allow for is the drift between the two sides' runs: 1.5, or 3
+      for tail latencies and the growth of disk space.
+    - Repeats whose ranges overlap get a base of at least 2.5, like single runs.
+    """
     old_values = old.values(metric)
     new_values = new.values(metric)
     has_ranges = are_repeats and have_ranges(metric, old_values, new_values)
@@ -200,7 +224,12 @@ def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: boo
 
 
 def _widening(metric: ComparedMetric, own: _Runs, other: _Runs) -> tuple[float, tuple[Handicap, ...]]:
-    """Return the factor by which something other than the change could have slowed ``own``, and what that is."""
+    """Return the factor by which something other than the change could have slowed ``own``, and the reasons.
+
+    Cold nodes and a busy machine double the factor only once, even together: with both, and 1,500 keys against 1,000,
+    it is 2 * 1.5 = 3. Reads from a node in another role widen the band for both sides, whichever read from the leader.
+    For a size, such as memory or disk space, only the keys count.
+    """
     factor = 1.0
     handicaps = []
     if metric.unit not in _SIZE_UNITS:
@@ -228,7 +257,15 @@ def _cold_or_busy(own: _Runs, other: _Runs) -> list[Handicap]:
 
 
 def _with_failure_band(row: MetricComparison, old: _Runs, new: _Runs, *, are_repeats: bool) -> MetricComparison:
-    """Decide the share of failed requests. Only repeats whose ranges are apart can show that it fell."""
+    """Give the row of failed requests its band, and a verdict if their share has left the band.
+
+    With 1,000 requests a side and no failure on the old side, 50 failures are worse and 49 are not. If the new side ran
+    on cold nodes, it takes 500. A new side without any success is worse even with only 5 requests, unless all old
+    requests failed too.
+
+    Only repeats whose ranges are apart can show that the share fell. Their band is half of the smaller share, and at
+    least 1 point. For a rise, it is never wider than the band of single runs.
+    """
     old_handicaps = tuple(_cold_or_busy(old, new))
     new_handicaps = tuple(_cold_or_busy(new, old))
     before = row.old or 0.0
@@ -257,7 +294,8 @@ def _failures_exceed(side: _Runs, share: float) -> bool:
 
 
 def have_ranges(metric: ComparedMetric, old: Sequence[float], new: Sequence[float]) -> bool:
-    """Two runs a side make a range of means; other metrics scatter more."""
+    """Return whether both sides have enough runs for a range: two for a mean, and three for the other metrics, which
+    scatter more."""
     return min(len(old), len(new)) >= (2 if metric.method is SignificanceTest.WELCH else 3)
 
 

@@ -206,6 +206,12 @@ def _lost_or_diverged(verification: Verification | None) -> int:
 
 
 def _pool_capacity(pooled: PooledSamples, run: SavedRun) -> None:
+    """Add a capacity search as one sample: its sustainable rate, or 0 if it found none.
+
+    A doubtful rate is compared too, but gets a note. That is so if the search did not reach the cluster's limit, if a
+    busy machine may have failed a trial, or if fewer than two trials passed at that rate. Lost writes count from every
+    trial, not only from the best.
+    """
     series = run.series()
     capacity = None if series is None else series.capacity
     if series is None or capacity is None or not series.points:

@@ -201,8 +201,8 @@ def _headline_candidates(
 
 
 def _telling_rows(comparison: RunComparison) -> list[MetricComparison]:
-    """Return the rows that a headline may name. If one side had clearly more failures, the headline has other words for
-    that, and names further metrics only if they are better or worse."""
+    """Return the rows that a headline may name. If one side had clearly more failures, `more_failures_text` says so,
+    and further metrics are named only if they are better or worse."""
     if failing_side(comparison.metrics) is None:
         return [row for row in comparison.metrics if row.verdict not in WITHHELD_VERDICTS]
     return [row for row in comparison.metrics if row.verdict in _CHANGED and row.metric.name != "failed"]

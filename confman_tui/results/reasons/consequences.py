@@ -54,7 +54,15 @@ _OF_A_LOST_NODE = frozenset(
 
 
 def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
-    """Return the one of ``findings`` from which this finding follows; None if it stands by itself."""
+    """Return the finding among ``findings`` that explains ``finding``; None if it stands by itself.
+
+    - Two of three nodes crash, and writes do not resume: the crash is the cause. One crash of three leaves a quorum, so
+      it explains only findings which say that this node is gone.
+    - The cluster is restarted twice and is away for 10 s in all. That explains up to 12 s in which it was not observed.
+    - The cluster does not start again after a power cut. That explains all that a lost quorum does.
+
+    Nothing explains a lost write: Raft must keep acknowledged writes through all of these.
+    """
     crash = next((other for other in findings if other.kind == NodeCrashed.kind), None)
     if crash is not None and finding is not crash and _follows_from_crash(finding, crash):
         return crash

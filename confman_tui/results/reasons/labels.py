@@ -21,9 +21,11 @@ _LABEL_BY_SAVED_WORD = {
 }
 """Patterns, because the run history and an experiment's samples have nothing but the saved word."""
 _PRESENT_BY_OLD_PHRASE = {
+    # Matches "1 acknowledged write different on a node for good", but not if the 1 is the last digit of a number.
     r"(?<![\d,])1 (?:acknowledged )?write different on a node for good": "1 key differs on a node",
     r"(?:acknowledged )?writes different on a node for good": "keys differ on a node",
     r"\b0 lost and 0 doubled updates": "no update lost or doubled",
+    # Matches counts of zero, such as the ", 0 conflicts" of "40 swapped, 0 conflicts".
     r"(?<= swapped), 0 conflicts|, 0 indeterminate(?=\))|(?<= took effect), 0 recovered": "",
     r"(?<=\d )refused(?= writes? present)": "rejected",
     r"(?<=\b503 )not replicated": "outcome unknown",
@@ -31,6 +33,7 @@ _PRESENT_BY_OLD_PHRASE = {
     r"they are lost for good": "they are permanently lost",
 }
 _LOST_AND_DOUBLED = re.compile(r"\d[\d,]* lost and [\d,]+ doubled updates")
+"""Matches ``1,200 lost and 0 doubled updates``."""
 
 
 def counted_label(word: str) -> str:

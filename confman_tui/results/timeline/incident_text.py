@@ -51,7 +51,7 @@ class Incident(msgspec.Struct, frozen=True):
     occurrence: float | None = None
     """When the fault, election or write downtime began that the entry is part of; None if it stands alone."""
     likeness: str = ""
-    """Equal for the entries of an incident that repeats; empty for a detail. See `repeated`."""
+    """The key by which `repeated` recognises the entries of an incident that repeats; empty for a detail."""
     has_warning: bool = False
     """Whether a warning of the run says the same."""
 
@@ -115,7 +115,7 @@ def election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
 
 
 def open_election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
-    """Return what is known of a leader's loss after which no other was seen."""
+    """Return what is known of a leader's loss after which no new leader was seen."""
     outcome = "no new leader was seen"
     diagnosis = election.shown_diagnosis
     if diagnosis is None or election.fault is not None or election.is_restart:
@@ -126,6 +126,18 @@ def open_election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str
 
 
 def election_outcome_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
+    """Say who leads after the election, and how soon.
+
+    An `Election` records any loss of the leader, also one after which nobody was elected:
+
+    - The usual case: ``n2 elected in term 5 after 1.20 s, serving after 1.60 s``. The text says ``took over`` if it may
+      have been a leadership transfer.
+    - The old leader came back in its own term: ``n1 leads again, still in term 4 after 0.80 s``.
+    - Only failed polls suggested a loss, so the text claims none: ``n1 still leads, in term 4``.
+    - Somebody restarted the cluster. Terms may begin again then, so the text says only ``n1 leads term 2``.
+
+    Vault and Consul's client agents report no term, so their texts have none.
+    """
     if election.is_restart and election.new_leader is not None:
         term = "" if election.term_after is None else f" term {election.term_after}"
         return f"{name_of(election.new_leader)} leads{term}"
@@ -154,8 +166,8 @@ def _silence_outcome_text(election: Election, name_of: NodeNames) -> str:
 
 
 def stalled_writes_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
-    """Say where writes hung after others succeeded again. Their number and length are given only if no client stall
-    was measured, since that is the same wait, with the retry after it."""
+    """Say on which nodes writes hung after other writes succeeded again. The number and length of the hung writes are
+    given only if no client stall was measured: a stall is the same wait, plus the retry after it."""
     if own_stall_of(election) is not None and election.stalled_users:
         return where_writes_stalled_text(election, name_of)
     some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"

@@ -1,4 +1,9 @@
-"""When and for how long the load's users waited, from a run's per-second samples. Times are epoch seconds."""
+"""Records when and for how long the load's users waited, from a run's per-second samples. Times are epoch seconds.
+
+A second in which no request ended has no latency, so the graphs have a gap there. `WaitLog` lets them tell a cluster
+that kept its users waiting from a load generator that measured nothing. It is filled during a run, or from a saved
+run's events.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +43,7 @@ class Stall(msgspec.Struct, frozen=True):
 
     @property
     def text(self) -> str:
-        """Without the number of users, since some of them may have waited for only a part of the period."""
+        """The stall's label. It has no number of users, since some may have waited for only a part of the period."""
         return f"client stall {self.seconds:.2f} s"
 
 
@@ -56,7 +61,7 @@ class WaitLog:
     def __init__(self) -> None:
         self.stalls: deque[Stall] = deque(maxlen=MAX_RECORDS)
         self.open_requests: deque[Period] = deque(maxlen=MAX_RECORDS)
-        """From when until when each request was open that became the oldest, at an age of a second or more."""
+        """The start and end of each request that was the oldest in flight, and at least a second old."""
         self.unobserved: deque[Period] = deque(maxlen=MAX_RECORDS)
         """The periods of a run for which the load reported nothing, or stood still itself."""
         self._failures: list[FailedWait] = []
@@ -78,6 +83,17 @@ class WaitLog:
         return None if last is None else (last.end - last.oldest_in_flight_s, last.end)
 
     def add(self, sample: SecondSample | SlicedSecond) -> None:
+        """Add the next sample of the run.
+
+        Three kinds of time count as unobserved, since they say nothing about the cluster:
+
+        - The sample begins more than 0.5 s after the previous sample's end.
+        - The load's event loop lagged by a second or more. Requests then look slow because the load generator stood
+          still, so the sample adds no stall and no open request.
+        - The sample is longer than 0.5 s, but has no users, no worker's CPU use and no wait: no worker has reported.
+
+        Failed requests are recorded in any case.
+        """
         previous = self._previous
         self._previous = sample
         if previous is not None and sample.start - previous.end > _MAX_SAMPLE_GAP_S:
@@ -95,6 +111,7 @@ class WaitLog:
     def _add_stall(self, sample: SecondSample | SlicedSecond, waited_before_s: float) -> None:
         seconds = _longest_wait_s(sample)
         end = sample.end
+        # The wait ended within this sample. A wait of 2.3 s, of which the previous sample saw 2 s, ended 0.3 s into it.
         if not sample.still_stalled and sample.oldest_in_flight_s < STALL_THRESHOLD_S:
             end = min(sample.start + max(seconds - waited_before_s, 0.0), end)
         stall = Stall(end - seconds, end, max(sample.stalled_count, sample.still_stalled, 1), seconds)
@@ -110,7 +127,7 @@ class WaitLog:
             if sent - first < _SAME_REQUEST_S:
                 self.open_requests.append((first, sample.end))
                 return
-            # it ended within this sample, as the slowest request
+            # The previous sample's oldest request ended within this sample, and is taken to be its slowest.
             failed_ms = (waited for part in sample.slices for waited in part.failed_after_ms.values())
             took_s = min(max((sample.max_us or 0) / 1e6, max(failed_ms, default=0) / 1000), _longest_wait_s(sample))
             self.open_requests.append((first, min(max(first + took_s, until), sample.end)))
