@@ -46,6 +46,7 @@ _SPAWN_RATE_FLAGS = ("--spawn-rate", "-r")
 """Locust's users per second. It must not become ``--rate``, which would turn a copied command into another load."""
 _ENDPOINT = r"(?:https?://[^\s,]+|(?:[\w.-]+|\[[\w:.%]+\]):[0-9]{1,5}/?)"
 _ENDPOINT_LIST = re.compile(rf"{_ENDPOINT}(?:,{_ENDPOINT})*,?", re.IGNORECASE)
+"""Matches ``http://10.0.0.1:2379,node-2:2379,[::1]:2379``."""
 COMMAND_LINE = click.Command(
     PROGRAM,
     params=[

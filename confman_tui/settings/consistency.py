@@ -1,4 +1,12 @@
-"""Settings that depend on one another: derives values from others, and refuses contradictions."""
+"""Settings that depend on one another: derives values from others, and refuses contradictions.
+
+`make_consistent` runs after each setting has been parsed on its own. The draft also knows each value's *rank*, which is
+the precedence of its source: a flag outranks the environment, and that outranks the settings file. ``draft.traits``
+describes the command.
+
+A setting that does not fit the command is usually refused only as a flag (``refuse_flags``). In the environment or the
+file it is ignored, since those serve other commands too.
+"""
 
 from __future__ import annotations
 
@@ -156,7 +164,12 @@ def _resolve_workload(draft: SettingsDraft) -> None:
 
 
 def _resolve_locustfiles(draft: SettingsDraft) -> None:
-    """Make a scenario of each ``--locustfile``, to run after the scenarios named by the same source."""
+    """Make a scenario of each ``--locustfile``, to run after the scenarios named by the same source.
+
+    If the sources differ, the higher rank decides what runs. ``-f mine.py`` replaces a ``scenario`` from the settings
+    file, and ``--scenario write-1u`` replaces a ``locustfile`` from there. With both flags, write-1u runs first, and
+    then mine.py.
+    """
     paths = draft.settings.locustfiles if draft.settings.takes("locustfile") else ()
     own = locustfile_scenarios(paths, draft.settings.workload_scenario)
     draft.settings = replace(draft.settings, locustfile_scenarios=own)
@@ -277,8 +290,12 @@ def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
 
 
 def _needs_relay(settings: Settings) -> bool:
-    """Return whether a local cluster's peers must talk through the relay. It costs time, so it is used only to add
-    latency or if link faults may be injected."""
+    """Return whether a local cluster's peers must talk through the relay, a proxy between the nodes.
+
+    The relay costs time, so it is used only to add latency (``--demo-rtt``) or if link faults may be injected. That
+    must be known before the nodes start. A drill knows it from ``--fault``, and a headless run from ``--faults``. In
+    the dashboard, the user can isolate a node at any time, so its cluster gets the relay unless commands cut the links.
+    """
     if not can_relay(settings) or settings.demo_nodes == 1 or not (settings.demo or settings.traits.offers_every_run):
         return False
     if settings.demo_rtt_ms:
@@ -313,7 +330,12 @@ def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
 
 
 def _resolve_series(draft: SettingsDraft) -> None:
-    """Check the lists of users, rates or payloads, which are the steps of a series; only one of them may be a list."""
+    """Check the lists of users, rates or payloads, which are the steps of a series; only one of them may be a list.
+
+    With ``--users 1,10,50``, both ``--step`` and ``--duration`` can give the length of a step. The setting with the
+    higher rank applies, and ``--step`` if the ranks are equal; two flags are refused. So ``--step 5s`` overrides a
+    ``duration`` in the settings file, by clearing ``duration_s``. With ``--count``, the duration is left as it is.
+    """
     if draft.traits.refuses_series_as:
         _drop_series(draft)
     varied = [draft.source_label(parameter.name) for parameter in draft.settings.stepped_parameters]
@@ -362,6 +384,8 @@ def _resolve_seed_for_random_faults(draft: SettingsDraft) -> None:
 
 
 def _check_bench_flags(draft: SettingsDraft) -> None:
+    """Refuse the flags that this mode of the main command has no use for. The command takes the flags of drills, sweeps
+    and searches only because its dashboard can start those."""
     headless = draft.settings.headless
     results_only = draft.settings.results_only
     if draft.given_as_flag("json") and not (headless or results_only):

@@ -1,4 +1,7 @@
-"""Turns settings back into a command line, wherever they came from. A new setting needs no change here."""
+"""Turns settings back into a command line, wherever they came from. A new setting needs no change here.
+
+The result of a run, or of a hunt's trial, can have such a command, with which the user repeats the run.
+"""
 
 from __future__ import annotations
 
@@ -66,6 +69,11 @@ def _without_series(settings: Settings) -> Settings:
 
 
 def _not_for_cluster(settings: Settings) -> Iterator[str]:
+    """Yield the names of the settings that have no effect on this kind of cluster.
+
+    One settings file can serve the demo and the user's own cluster. With ``--demo``, its ``log-cmd`` is ignored, but
+    the flag ``--log-cmd`` would be refused, and the repeated command would not start.
+    """
     if not settings.demo:
         yield from (setting.name for setting in SETTINGS if setting.group == _LOCAL_CLUSTER_GROUP)
         uses_signals = settings.allow_faults or lacks_allow_faults(settings)
@@ -129,7 +137,14 @@ def _words_of_load(scenario: Scenario, settings: Settings) -> list[str]:
 
 
 def _words_of(setting: Setting, settings: Settings) -> list[str]:
-    """Return the flag with its value; nothing for a default, unless leaving that out would mean something else."""
+    """Return the flag with its value; nothing for a default, unless leaving that out would mean something else.
+
+    A default value must be written out in three cases:
+
+    - Its flag overrode the environment or the settings file, whose value would apply again without the flag.
+    - Giving the setting has an effect of its own: any ``--payload`` replaces a workload's value sizes.
+    - ``--as-trial`` implies another value, such as ``--request-timeout 15s``. The implied value is left out instead.
+    """
     value = getattr(settings, setting.field)
     is_needed = setting.name in settings.overridden or getattr(settings, f"{setting.name}_given", False)
     if (implied := implied_flags(settings).get(setting.name)) is not None:
@@ -177,7 +192,12 @@ def _is_default(setting: Setting, text: str, settings: Settings) -> bool:
 
 
 def _default_of(setting: Setting, settings: Settings) -> str | None:
-    """Return the default, which depends on the command, and on the kind of the nodes that this program starts."""
+    """Return the text of the value that the setting gets without its flag; None if it has no default.
+
+    That is not always the setting's own default. A command may have another, as ``status`` has for ``--poll-timeout``.
+    The heartbeat follows from the election timeout. etcd uses only the first value of the default election timeout, so
+    ``1000-3000`` becomes ``1000``, which means 1000 to 2000 ms. A launch file may give the number of nodes.
+    """
     if (of_command := settings.traits.defaults.get(setting.name)) is not None:
         return of_command.text
     is_etcd = settings.system == ETCD.facts.name

@@ -40,8 +40,10 @@ REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, Faul
 _NODE_PLACEHOLDERS: Final = ("host", "port", "number", "index", "name", "member")
 _PEER_PLACEHOLDERS: Final = tuple(f"peer_{name}" for name in _NODE_PLACEHOLDERS)
 _PLACEHOLDER: Final = re.compile(rf"(?<!\$)\{{({'|'.join((*_NODE_PLACEHOLDERS, *_PEER_PLACEHOLDERS))}|signal|fault)\}}")
+"""Matches ``{host}`` and ``{signal}`` in ``ssh {host} kill -s {signal} etcd``, but not a shell's ``${name}``."""
 _ANY_PLACEHOLDER: Final = re.compile(r"(?a)(?<!\$)\{(\w+)\}")
 _SAFE_NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
+"""Matches ``etcd-1``: a name that can't be taken for a flag, and has nothing that a shell would interpret."""
 
 
 def parse_node_command(value: str) -> str:
@@ -160,6 +162,8 @@ class CommandTarget(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class FaultInjectionMethods:
+    """The ways in which faults may be injected into one cluster."""
+
     is_local_cluster: bool = False
     """Whether it is the demo cluster or a launched one, on which this program injects faults itself."""
     signals: bool = False
@@ -213,7 +217,7 @@ class FaultInjectionMethods:
 
     @property
     def starts_as_it_ran(self) -> bool:
-        """Whether the user may have a signalled node started again with its own command line."""
+        """Whether the user may have a node that a signal has ended started again, with the command line it had."""
         return self.asks_user and FaultKind.RESTART not in self.commands
 
     def is_shared(self, kind: FaultKind) -> bool:
@@ -230,7 +234,17 @@ class FaultInjectionMethods:
         )
 
     def why_unsupported(self, kind: FaultKind) -> str:
-        """Return a clause that says why this fault can't be injected; empty if it can."""
+        """Return a clause that says why this fault can't be injected; empty if it can.
+
+        That depends on who runs the nodes:
+
+        - The Confman demo can have every fault, because this program carries its Raft messages.
+        - The demo's etcd and launched nodes need the relay, a proxy between the nodes, for faults on links. The relay
+          sees only byte streams, so it can cut or delay a link, but can't drop single messages. A launch that has no
+          relay, or that has commands for its links, can have only the link faults for which it has a command.
+        - The user's own cluster gets only what the user has provided for. ``--allow-faults`` allows signals, so
+          ``kill`` works, but ``restart`` still needs ``--restart-cmd``, and ``isolate`` needs a command too.
+        """
         if not self.has_relay and kind not in self.commands and (kind.affects_links or kind is FaultKind.HEAL):
             if self.commands:
                 return f"{kind} has no command, and the relay is not used beside fault commands"

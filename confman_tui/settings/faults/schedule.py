@@ -48,14 +48,18 @@ MAX_DELAY_S = 10.0
 _MAX_FILE_BYTES = 256 * 1024
 _VERBS = (*(kind.value for kind in ALL_FAULTS), REVIVE)
 _START_PATTERN = rf"(?: *@ ?(?P<at>{TIME_PATTERN})| +after +(?P<after>(?:(?! for | until ).)+))"
+"""Matches a step's start, with the space before it: ``@10s`` or ``after 100 writes``."""
 _STEP_PATTERN = re.compile(
     rf"(?ai)(?P<verb>[a-z]+)(?: +(?P<share>[0-9.]+) ?% +to)? +(?P<target>[a-z]+(?::[0-9]+)?)"
     r"(?: +from +(?P<peer>[a-z]+(?::[0-9]+)?))?"
     rf"(?: +by +(?P<delay>{TIME_PATTERN}))?{_START_PATTERN}"
     rf"(?: +for +(?P<length>{TIME_PATTERN})| +until +(?P<until>.+))?"
 )
+"""Matches ``slow follower by 200ms @5s for 10s``, ``lose 20% to node:2 @5s``, and
+``partition leader from follower after 100 writes until election``."""
 _END_PATTERN = re.compile(rf"(?ai){END}{_START_PATTERN}")
 _RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})((?: ?\+ ?[a-z-]+)*)")
+"""Matches ``random:6`` and ``random:3 + power-cut + links``."""
 _LINKS = "links"
 _parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", allow_zero=True)
 _parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
@@ -95,7 +99,8 @@ class FaultStep:
         return self.for_s is not None or bool(self.until)
 
     def certainly_lasts_until(self, later: FaultStep, number: int) -> bool:
-        """Return whether, as written, this step's fault overlaps that of the ``later`` step, which has this number."""
+        """Return whether the schedule's text alone shows that this step's fault still lasts at the ``later`` step,
+        whose position is ``number``. Return False if that depends on when an event happens."""
         if self.until:
             return any(wait.kind is WaitKind.STEP and wait.number >= number and not wait.or_s for wait in self.until)
         return self.for_s is None or (not (self.after or later.after) and self.ends_s > later.at_s)
@@ -165,7 +170,12 @@ class ScheduleError(ValueError):
 
 
 def parse(text: str) -> Schedule | RandomFaults:
-    """Parse a schedule. Its steps are sorted by time, unless one depends on their order. Raises ScheduleError."""
+    """Parse a schedule, or a request for random faults. Raises ScheduleError.
+
+    Steps that begin at fixed times may be written in any order, and are sorted by time. But ``after`` waits from the
+    previous step on, and ``step:N`` counts the steps as written. So a schedule with either is not sorted, and is
+    refused if its times go backwards, as in ``kill leader @5s for 1s; kill leader after undo; pause leader @2s``.
+    """
     if match := _RANDOM_PATTERN.fullmatch(text.strip()):
         if not 1 <= int(match[1]) <= MAX_STEPS:
             raise ScheduleError(f"{quote_input(text.strip())} must ask for 1 to {MAX_STEPS} faults")
@@ -201,7 +211,12 @@ def _with_earliest_times(steps: list[FaultStep]) -> list[FaultStep]:
 
 
 def _problem_of_place(step: FaultStep, number: int, steps: list[FaultStep]) -> str:
-    """Return why the step can't be the schedule's step of this number; empty if it can."""
+    """Return why the step can't be at position ``number`` (from 1) of the schedule; empty if it can.
+
+    A step's target and start can depend only on earlier steps, which have happened by then. Its end may wait for a
+    later step: ``kill node:1 @1s until step:2; pause node:2 @5s for 1s``. The target ``step:1`` means the node that
+    step 1 has hit, so step 1 must hit exactly one node, which ``kill all`` or ``revive`` does not.
+    """
     if step.verb == END and number < len(steps):
         return f"{END} must be the last step"
     if number == 1 and any(wait.kind is WaitKind.EFFECT for wait in step.after):
@@ -270,6 +285,11 @@ def _split_steps(text: str) -> Iterator[str]:
 
 
 def _check_targets(verb: str, target: str, peer: str) -> None:
+    """Raise ValueError if the verb can't have this target or, for a partition, this peer.
+
+    ``partition follower from follower`` is allowed, since a cluster has several followers; any other name at both ends
+    is the same node. Besides ``revive``, only the faults that are signals (kill, stop and pause) can take ``all``.
+    """
     if (verb == FaultKind.PARTITION) != bool(peer) or (peer == target != FOLLOWER):
         raise ValueError(
             "partition takes two different nodes, and no other fault does, such as partition leader from follower @5s"

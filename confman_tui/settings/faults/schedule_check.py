@@ -52,7 +52,17 @@ def _check_node_count(step: FaultStep, nodes: int) -> None:
 
 
 def _check_one_node_stays(schedule: Schedule, nodes: int) -> None:
-    """Raise ScheduleError if overlapping steps are certain to take every node."""
+    """Raise ScheduleError if overlapping steps are certain to take every node of the user's own cluster.
+
+    On three nodes, ``kill node:N @1s for 5s`` for N = 1, 2 and 3 is refused. Four steps ``kill leader after recovery
+    for 5s`` are not, since nothing shows that they overlap. Doubtful cases pass here, because the injector refuses to
+    take the last live node during the run. So two kinds of steps add no node to the count:
+
+    - ``step:N``, which hits the node of an earlier step again;
+    - ``node:2`` while a fault lasts on ``node:2`` or on a target such as ``leader``, which may be the same node.
+
+    A ``majority`` step is never the one that is refused, because it spares the last voter.
+    """
     active: list[FaultStep] = []
     for number, step in enumerate(schedule, 1):
         active = [earlier for earlier in active if earlier.certainly_lasts_until(step, number)]
@@ -77,8 +87,13 @@ def _node_count_of(step: FaultStep, nodes: int) -> int:
 
 
 def _check_quorum(schedule: Schedule, nodes: int) -> None:
-    """Raise ScheduleError unless a majority survives the faults that are never undone. Each ``leader`` or ``follower``
-    target is assumed to hit a different node."""
+    """Raise ScheduleError unless a majority survives the faults that are never undone.
+
+    A schedule may take the quorum for a while, as with ``pause majority @1s for 2s``. So a fault counts only if it has
+    no ``for``, no ``until`` and no later ``revive``. On three nodes, ``kill node:1 @1s; pause node:1 @2s`` passes,
+    since it hits one node. ``kill leader @1s; kill leader @20s`` is refused: each target other than ``node:N`` is
+    assumed to hit a different node.
+    """
     lasting: list[FaultStep] = []
     for number, step in enumerate(schedule):
         if step.verb == REVIVE:

@@ -60,7 +60,14 @@ def load_launch(source: str, variables: Mapping[str, str] | None = None) -> Laun
 
 
 def _refuse_name_of_system(source: str, path: Path) -> None:
-    """Say what to give instead of a built-in system's name, or of a program that needs a launch file."""
+    """Raise UsageError with advice if ``--launch`` names a system or a program that can't be launched as it is.
+
+    Any executable file is otherwise taken for etcd, so ``--launch /usr/bin/consul`` would start Consul with etcd's
+    flags. For Consul and Vault, the advice names the launch file in the manual, also if ``consul.toml`` was given but
+    not saved yet. A folder of such a name that holds a Confman build is accepted.
+
+    The other advice is for a bare word that is no file here: ``etcd``, ``confman``, or a program on the PATH.
+    """
     exists = os.path.lexists(path)
     name = path.name.lower()
     if not exists:

@@ -1,5 +1,9 @@
-"""Splits a launch file's command into words as a shell would, and names the habits that need a real shell. The time
-that this takes is linear in the text's length."""
+"""Splits a launch file's command into words as a shell would, and refuses what needs a real shell.
+
+No shell runs the command, so the server in ``server --data $HOME/a >log`` would get ``$HOME/a`` and ``>log`` as they
+are. Within the script of ``sh -c "..."``, such things are allowed. The time that the splitting takes is linear in the
+text's length.
+"""
 
 from __future__ import annotations
 
@@ -14,18 +18,23 @@ from confman_tui.systems.launch import SHELLS
 _TOKEN = re.compile(
     r"""(?:\s|\\[ \t]*\n)++|\#[^\n]*|(?P<word>(?:'[^']*'|"(?:[^"\\]|\\.)*+"|\\(?![ \t]*\n).|[^\s'"\\])++)""", re.DOTALL
 )
+"""Matches blanks and line continuations, a comment, or one word with its quotes, such as ``--data="a b"/c``."""
 _QUOTED = re.compile(r"""'(?P<single>[^']*)'|"(?P<double>(?:[^"\\]|\\.)*+)"|\\(?P<escaped>\W)""", re.DOTALL)
+"""Matches one quoted part of a word: ``'a b'``, ``"it's"``, or a backslash with the sign that it escapes."""
 _OPERATOR = re.compile(r"^(?:\d?[<>]+(?:&\d)?|[|&]+)|&&|\|\||[;&|]$")
+"""Matches the shell's operator in words such as ``>log``, ``2>&1``, ``a&&b`` and ``a;``."""
 _EXPANSION = re.compile(r"\$[A-Za-z_]\w*|\$\(|`")
-"""Leaves out ``${NAME}``, which many servers replace themselves."""
+"""Matches ``$HOME``, ``$(`` and a backtick, but not ``${NAME}``, which many servers replace themselves."""
 _ESCAPE_IN_SCRIPT = re.compile(r'\\(["\\])')
 _ESCAPE_IN_ARGUMENT = re.compile(r'\\(["\\`]|\$(?=[\w({]))')
 _TAKE_A_SCRIPT = SHELLS | {"su", "runuser", "sg", "flock", "script"}
 _SCRIPT_FLAG = re.compile(r"-(?=[a-zA-Z]*c)[a-zA-Z]+|--command")
+"""Matches ``-c``, also among other flags, as in ``-ec``."""
 _WINDOWS_PATH = re.compile(r"\\\w")
 _ESCAPED_BY_TOML = re.compile(r"[\b\f]|\r(?!\n)|^\s*\.\.?[\t\n]")
 """What TOML makes of a Windows path in double quotes, such as .\\target\\release."""
 _MULTILINE_COMMAND = re.compile(r'(?ms)^[ \t]*+(?:command|setup|after[_-]start)[ \t]*+=[ \t]*+"""(.*?)(?:"""|\Z)')
+"""Matches a TOML line such as ``command =`` with a string in triple double quotes. The group is the string's text."""
 _COMMENT = re.compile(r"(?<=\s)#.*")
 
 
@@ -56,7 +65,13 @@ def _raw_words(text: str) -> Iterator[str]:
 
 
 def _with_scripts_marked(words: Iterable[str]) -> Iterator[tuple[str, bool]]:
-    """Yield each word, and whether a shell runs it: the last word of ``nice bash -ec "…"``, or any after ``ssh``."""
+    """Yield each word, and whether it is a script: text that a shell will run, and in which ``$A`` is allowed.
+
+    - In ``nice bash -o pipefail -ec "s $A"``, the script is the first word after a shell's ``-c`` that is no flag.
+    - In ``sh -c "s $1" sh "$A"``, the words after the script are only its arguments, and nothing would replace ``$A``.
+    - In ``server -c "$A"``, no shell comes before the ``-c``, so there is no script.
+    - After ``ssh``, every word is a script, because a shell on the other machine runs them all.
+    """
     has_shell = False
     awaits_script = False
     is_remote = False
@@ -69,6 +84,7 @@ def _with_scripts_marked(words: Iterable[str]) -> Iterator[tuple[str, bool]]:
             awaits_script = False
         elif has_shell and _SCRIPT_FLAG.fullmatch(text):
             awaits_script = True
+        # SHELL=/bin/sh sets a variable, and names no program.
         elif "=" not in text:
             program = text.rpartition("/")[2]
             has_shell = has_shell or program in _TAKE_A_SCRIPT

@@ -27,7 +27,8 @@ _MAX_KEY_PARTS = 40
 _LONG_DOTTED_KEY = re.compile(
     rf"""(?m)(?:^|[\[{{,])(?:[ \t]*+(?:[\w-]++|"(?:[^"\\\n]|\\.)*+"|'[^'\n]*+')[ \t]*+\.){{{_MAX_KEY_PARTS}}}"""
 )
-"""tomllib needs quadratic time and memory for the parts of a key."""
+"""Matches the start of a key such as ``a.b."c d".e = 1``, if it has more than `_MAX_KEY_PARTS` parts. Such a key is
+refused, because tomllib needs quadratic time and memory for the parts of a key."""
 
 
 class FileSettings(msgspec.Struct, frozen=True):
@@ -110,6 +111,7 @@ def _parse_toml(path: Path, text: str, file_kind: str, example: str) -> dict[str
                 return load("\n".join(map(values.replace_lookalikes, text.split("\n"))))
             except tomllib.TOMLDecodeError:
                 why = f"is not TOML: {error}; a line looks like {example}"
+                # a backslash within double quotes, as in "C:\Users"
                 if re.search(r'"[^"\n]*[\w.:]\\[A-Za-z]', text):
                     why += ", and a Windows path needs / instead of \\"
                 raise UsageError(f"{path}: {why}") from None
@@ -138,7 +140,12 @@ def _unknown_key_message(name: str) -> str:
 
 
 def _flag_text(path: str, setting: Setting, value: object) -> str:
-    """Convert a TOML value to the text that a flag would have, so that one parser serves all sources."""
+    """Convert a TOML value to the text that a flag would have, so that one parser serves all sources.
+
+    ``users = [1, 10]`` becomes ``1, 10``. The line ``write-1u = "p99 < 50ms"`` in the table ``[threshold]`` becomes
+    ``write-1u: p99 < 50ms``. A boolean is accepted only for a switch, or for a setting that can be ``off``, as in
+    ``verify = false``.
+    """
     if isinstance(value, bool) and (setting.switch or values.OFF in setting.metavar):
         return str(value).lower()
     if setting.listed and isinstance(value, list) and all(_is_scalar(item) for item in value):

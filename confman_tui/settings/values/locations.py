@@ -61,6 +61,7 @@ def add_missing_url_schemes(addresses: str, *, tls: bool) -> str:
 def parse_server_name(value: str) -> str:
     """Parse the host name or IP address to expect in a server's TLS certificate."""
     name = normalise_input(value)
+    # These match "server.dc1.consul" or "10.0.0.1", and "fe80::1".
     host_name_or_ipv4 = r"(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*"
     ipv6 = r"[0-9a-f]{0,4}(:[0-9a-f]{0,4}){2,7}"
     if not re.fullmatch(f"(?ai){host_name_or_ipv4}|{ipv6}", name):
@@ -101,6 +102,7 @@ def address(lowest_port: int) -> Callable[[str], tuple[str, int]]:
     allowed = f"HOST:PORT, such as 10.0.0.1:5557, with a port from 1 to 65535{zero}"
 
     def parse(value: str) -> tuple[str, int]:
+        # Matches "10.0.0.1:5557", "*:5557" and "[fe80::1%eth0]:5557".
         match = re.fullmatch(
             r"([A-Za-z0-9][A-Za-z0-9._-]{0,252}|\*|\[[0-9A-Fa-f:.]{2,45}(?:%[A-Za-z0-9._-]{1,15})?\]):([0-9]{1,5})",
             normalise_input(value),

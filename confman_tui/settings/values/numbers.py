@@ -20,8 +20,11 @@ MAX_SERIES_STEPS = 32
 
 # Left uncompiled: each is compiled when the first value of its kind is parsed.
 _PLAIN_NUMBER = r"(?ai)[+-]?(?:\d{1,18}(?:\.\d{1,9})?|\.\d{1,9})(?:e\+?\d{1,2})?"
+"""Matches ``1024``, ``-0.5``, ``.5`` and ``1e3``."""
 _GROUPED_NUMBER = r"(?a)[+-]?\d{1,3}(?:([_ ',.])\d{3})(?:\1\d{3})*(?:(?!\1)[.,]\d{1,9})?"
+"""Matches ``1_024``, ``1,024.5`` and ``1.000.000,5``. The group is the thousands separator."""
 _NUMBER_WITH_UNIT = r"(?ai)([+-]?(?:[\d.,_' ]*\d)(?:e\+?\d{1,2})?) ?([a-z/ ]*)"
+"""Matches ``1.5MB`` and ``1,000 req/s``. The groups are the number and the unit, which may be empty."""
 _SIZE_UNITS = {
     **dict.fromkeys(("", "b", "byte", "bytes"), 1),
     **dict.fromkeys(("k", "kb", "kib"), KB),
@@ -36,8 +39,16 @@ class AmbiguousNumberError(ValueError):
 
 
 def parse_number(text: str, *, whole: bool = False) -> Decimal | None:
-    """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number. With
-    ``whole`` (an integer is expected), ``1,024`` means 1024. Raise ValueError if the text is ambiguous."""
+    """Parse ``1024``, ``1_024``, ``1 024``, ``1,024.5``, ``0,5`` or ``1e3``; None if the text is no number.
+
+    A point or a comma can be a decimal mark or separate thousands, depending on the user's country. A wrong guess would
+    be off by a factor of 1,000, so a single mark before three digits needs care. ``whole`` says that an integer is
+    expected:
+
+    - ``1,024`` is 1024 with ``whole``. Without it, the text is ambiguous, which raises ValueError. ``0,125`` is then
+      0.125, since no number of thousands begins with 0.
+    - ``1.024`` is a decimal without ``whole``, and ambiguous with it.
+    """
     if re.fullmatch(_PLAIN_NUMBER, text):
         if whole and re.fullmatch(r"(?a)[+-]?[1-9]\d{0,2}\.\d{3}", text):
             raise AmbiguousNumberError(
@@ -124,6 +135,7 @@ def split_list(text: str, parse: Callable[[str], object], example: str) -> tuple
     if ";" in typed:
         return tuple(part.strip() for part in typed.split(";"))
     parts = tuple(part.strip() for part in re.split(r"(?a),|(?<=\d) (?=\d)", typed))
+    # The whole text may be one number: with thousands, as in "100,200", or with a decimal comma, as in "1,5MB".
     thousands = re.fullmatch(r"(?ai)[1-9]\d{0,2}([, ])\d{3}(?:\1\d{3})* ?[a-z]*", typed)
     decimals = re.fullmatch(r"(?ai)\d+,\d+ ?[a-z]+", typed)
     readings = [re.sub(r"(?a)[, ](?=\d)", "", typed)] if thousands else []
@@ -166,6 +178,7 @@ def parse_rates(text: str) -> tuple[float, ...]:
     """Parse one rate or a list of rates. A single comma is a decimal comma (``2,5``) unless both numbers are plausible
     as ascending rates. They are then a list if no decimal is written so (``50,100``), and else ambiguous."""
     typed = normalise_input(text)
+    # Matches "50,100" and "10,20", but not "2,5" or "2,25".
     if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
         if not _are_plausible_steps(*pair.groups()) and len(pair[2]) <= 3:
             return (parse_rate(text),)

@@ -25,7 +25,12 @@ _UNITS = {
 
 
 def _parse_duration(text: str, default_unit: str = "") -> Decimal | None:
-    """Parse ``30s``, ``1.5 min`` or ``1m30s`` into seconds, or return None if the text is not a duration."""
+    """Parse ``30s``, ``1.5 min`` or ``1m30s`` into seconds, or return None if the text is not a duration.
+
+    Each part needs a unit, and the units must get smaller, so ``1m30`` and ``30s1m`` are not durations. Only a number
+    that stands alone gets the ``default_unit``.
+    """
+    # Splits "1m30s" into "1m" and "30s". The exponent of "1e3ms" stays with its number.
     found = re.findall(r"(?a)[^a-z]+(?:e\+?\d{1,2})?[a-z]*", text.lower())
     parts = [split_unit(part.strip()) for part in found if "".join(found) == text.lower()]
     if len(parts) == 1 and not parts[0][1]:
