@@ -17,8 +17,9 @@ _SEPARATORS = ",;\t|"
 _MAX_ROWS_ABOVE_HEADING = 20
 _DIGIT_GROUP_SEPARATORS = " \u00a0\u202f'\u2019"
 _NUMBER = re.compile(rf"[+-]?\d[\d.,{_DIGIT_GROUP_SEPARATORS}]*([eE][+-]?\d+)?")
+"""Matches a number with any marks between its digits: ``0,025``, ``1 234.5`` or ``1.5E+06``."""
 _GROUPED_INTEGER = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
-"""An integer with digit groups; with a single group, it could also be a number with three decimals."""
+"""Matches ``1.234.567`` and ``1,234``. With a single mark, it could also be a number with three decimals."""
 _POINT, _COMMA = ".", ","
 
 Row = dict[str, str | None]
@@ -79,7 +80,12 @@ class _NumberNormalizer:
     """Rewrites the numbers in a table to use a decimal point and no thousands separators."""
 
     def __init__(self, rows: Sequence[tuple[int, list[str]]], separator: str) -> None:
-        """Find the decimal mark; raises ValueError if there are two, or if it is ambiguous."""
+        """Find the table's decimal mark. Raises ValueError if the table has both marks, or if the mark is ambiguous.
+
+        ``1.234`` alone may be 1234 or a decimal. Any clear cell decides for the whole table: beside ``0,5`` it is 1234,
+        and beside ``0.5`` a decimal. Without a clear cell, the table is refused. The exception is a point in a
+        comma-separated table: this program writes its files that way, so the point is taken as the decimal mark.
+        """
         marks: dict[str, str] = {}
         unclear = ""
         for line, cells in rows:

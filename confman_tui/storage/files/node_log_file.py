@@ -18,8 +18,10 @@ NODE_LOG_NAME = "nodes.log"
 MAX_NODE_LOG_CHARS = 4 * 1024 * 1024
 _MAX_READ_CHARS = 4 * MAX_NODE_LOG_CHARS
 _HEADER = re.compile(r"# seconds since ([^\s,]+),")
+"""Matches the start of ``# seconds since 2026-12-31T07:28:10.761+00:00, node, * for a marked line, text``."""
 _REPEATS = re.compile(r" \[repeats left out: [0-9,]+\]$")
 _LINE = re.compile(r" *(-?[0-9]{1,9}\.[0-9]{3}) (.{1,80}?) ([* ]) (.+)")
+"""Matches ``    2.115 127.0.0.1:2379 * became leader at term 2``. An unmarked line has a space for the star."""
 
 
 def save_node_log(

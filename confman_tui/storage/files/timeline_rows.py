@@ -107,6 +107,13 @@ def _with_durations(rows: list[TimelineRow], end: float | None) -> tuple[Timelin
 
 
 def _parse_row(cells: Row) -> TimelineRow:
+    """Convert one line of the table. Raises ValueError for a damaged line, which the caller skips and counts.
+
+    An empty cell and a missing column are no damage: a second without a success has no percentiles, and only three
+    columns are required. But a line with fewer cells than the heading was cut off, and its last number may lack digits.
+
+    The row lasts 1 s until `_with_durations` ends it at the next row's start.
+    """
     if None in cells.values():
         raise ValueError("a line that was cut off")
 

@@ -33,7 +33,8 @@ _PAST_TENSE: Final = {
     "disagree": "disagreed",
 }
 _PRESENT_VERB: Final = re.compile(rf"\(.*\)$|(?<= )(?:{'|'.join(_PAST_TENSE)})(?=[ ,]|$)")
-"""Also matches the reason in brackets at a text's end, so that it stays whole: it may be a server's words."""
+"""Matches ``is`` in ``n1 is down (the disk is full)``. It also matches the reason in brackets at the text's end, as a
+whole, so that the verbs in there stay unchanged: they may be a server's words."""
 _KINDS_WITH_A_TOPIC: Final = (Problem.ALARM, Problem.CERTIFICATE_EXPIRY, Problem.NOT_CHECKED)
 
 

@@ -82,7 +82,15 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
 
 
 def run_data_of(opened: OpenedRun, earlier: Sequence[StoredRun] = ()) -> RunData:
-    """Read the rest of an opened run, as `load_run_data` does."""
+    """Read the rest of an opened run, as `load_run_data` does.
+
+    A run is shown as far as it can be read: a damaged file gives a default, and a line in ``problems``. What an earlier
+    version did not save in the result is taken from the run's events. That applies to the nodes' names, and to the
+    outages if the summary has no ``outages`` at all; an empty list there means that the run had none.
+
+    A watch has no load, and so no per-second rows, but its events are read nevertheless. They end with the last thing
+    that happened, so its timeline is extended to the end of the watch.
+    """
     run = opened.stored
     manifest = run.manifest
     result, timeline = opened.result, opened.per_second_timeline()

@@ -120,8 +120,16 @@ class StoredRun(msgspec.Struct, frozen=True):
 
 
 def read_manifest_with_verdict(folder: Path) -> Manifest:
-    """Read a manifest, correcting old verdicts: early versions saved no state, and up to 0.3.0, over-limit trials and
-    runs stopped in warm-up were saved as failed. Raises ResultsError."""
+    """Read a manifest, and correct the verdict that an earlier version has saved in it. Raises ResultsError.
+
+    - Up to 0.3.0, a capacity search's trial at too high a rate was saved as failed. The search tries such rates on
+      purpose, so the trial is only over the limit.
+    - Up to 0.3.0, a run that was stopped in its warm-up, before any measured request, was saved as failed too.
+    - Early versions saved no state at all.
+
+    In the last two cases, the verdict is derived again from the run's result. The manifest stays as it is if the run is
+    incomplete, or if its result can't be read. No file is changed.
+    """
     manifest = _with_capacity_bound(read_manifest(folder), folder)
     metrics = manifest.metrics
     overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
@@ -142,7 +150,8 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
 
 
 def _with_capacity_bound(manifest: Manifest, folder: Path) -> Manifest:
-    """Add ``rps`` to the lower bounds of a search that did not reach the cluster's limit. Only its own file says so."""
+    """Add ``rps`` to the lower bounds of a capacity search that did not reach the cluster's limit. The manifest does
+    not say so; only the search's own result file does."""
     metrics = manifest.metrics
     if not manifest.objective or metrics.rps is None:
         return manifest
@@ -220,6 +229,13 @@ class RunStore(msgspec.Struct):
         return tuple(map(self._to_stored_run, manifests))
 
     def _find_among(self, runs: Sequence[Manifest], reference: str) -> StoredRun:
+        """Find a run by a part of its ID, or `LATEST`, among ``runs``, which are sorted newest first. Raises
+        UsageError.
+
+        If the newest run is a step of a series, ``latest`` means the series. A whole ID goes before the start of an ID,
+        and that before any other part. So a run can be named even if its ID is the start of another's, as with a copy
+        of its folder.
+        """
         if not runs:
             raise UsageError(
                 f"no runs are saved in {self.output_dir}; a run with --headless or in the dashboard creates some"
@@ -300,7 +316,8 @@ class RunStore(msgspec.Struct):
 
 
 def _suite_among(runs: Sequence[Manifest], reference: str) -> Suite | None:
-    """Raises UsageError if the reference fits several suites."""
+    """Return the suite whose ID is or contains the reference; None if there is none, or if a run's ID contains it too.
+    Raises UsageError if the reference fits several suites."""
     if SUITE not in reference or any(reference in run.id for run in runs):
         return None
     suites = suites_among(runs)
