@@ -141,7 +141,8 @@ class RunContext:
         self.in_flight: dict[int, float] = {}
         """When each request in flight started, by user number. The first item is the oldest request."""
         self.node_getters: dict[int, Callable[[], str]] = {}
-        """By user number, what returns the node of its request. Called once a second, so that no request pays."""
+        """By user number, a function that returns the node of the user's request. These are called once a second, which
+        is cheaper than recording the node of every request."""
         self.user_numbers = UserNumbers(plan.users)
         self._error_texts: set[str] = set()
         self._short_names: dict[str, str] = {}
@@ -157,7 +158,7 @@ class RunContext:
     def ssl_context(self, cafile: str | None = None) -> Any:
         """Return the users' shared TLS context; geventhttpclient's ``cafile`` is ignored. Raises UsageError."""
         if self._ssl_context is None:
-            from gevent.ssl import SSLContext  # that of the standard library would hold up the hub
+            from gevent.ssl import SSLContext  # the standard library's class would block gevent's event loop
 
             self._ssl_context = make_context(self.plan.tls, SSLContext)
         return self._ssl_context
@@ -167,7 +168,8 @@ class RunContext:
         targets = self.board.current
         nodes = targets.nodes
         if self.stock and (named := normalise(location)) and named.startswith(node.partition(":")[0] + ":"):
-            # whoever names one node trusts it with the API key, also with the choice of the leader
+            # The `locust` command names only one node (--host). That node is trusted with the API key, so it is also
+            # trusted to name the leader, if the scheme stays the same.
             nodes = (*nodes, named)
         return target_of(location, node, nodes, targets.others)
 
@@ -181,8 +183,8 @@ class RunContext:
             self.schedule.stop(now())
 
     def begin(self, window: MeasuredWindow, process: int = 0, processes: int = 1) -> None:
-        """Let the users send, and start the warm-up and an open loop's schedule. This is number ``process``, from 0, of
-        all that make the load. Their requests are due in turn, not all at the same moment."""
+        """Let the users send, and start the warm-up and an open loop's schedule. ``processes`` generate the load, and
+        ``process`` is this one's index, from 0. Their requests are due in turn, not all at the same moment."""
         self.writes.warmup_ends = window.start
         if self.quota is not None:
             self.quota.begin(window)

@@ -80,7 +80,8 @@ class ConfmanUser(FastHttpUser):
     network_timeout = NETWORK_TIMEOUT_S
     connection_timeout = inf
     """The limit of a whole request, `network_timeout`, covers connecting. A subclass may set a shorter one for that."""
-    # Locust's own client is left to the tasks of subclasses: it takes no key elsewhere, and checks certificates
+    # Only the tasks of subclasses use Locust's own client. It follows no redirect, which could take the API key to
+    # another host, and it checks certificates.
     max_redirects = 0
     insecure = False
     write_share = 0.0
@@ -165,7 +166,7 @@ class ConfmanUser(FastHttpUser):
         return max(0.0, think_s - self._back_off_s)
 
     def start(self, group: Any) -> Any:
-        """Start this user, whose pending connections then follow the polls."""
+        """Start this user. While it is still connecting, the health polls can move its request to another node."""
         greenlet = super().start(group)
         better_nodes = self.shared.pending_connections.better_nodes
         better_nodes[greenlet] = partial(self._sender.better_node, self.number)
@@ -277,7 +278,12 @@ class ConfmanUser(FastHttpUser):
             self._handle_failure(failure, route, started)
 
     def _report_unbuilt_request(self, failure: RequestFailure, due: float | None) -> None:
-        """Count a request that the plug-in could not build as failed, and back off."""
+        """Count a request that the plug-in could not build as failed, and back off.
+
+        Example: the plug-in's ``put`` raises an exception. Nothing is sent, so the history and the stall meter get
+        nothing. But the request uses up its place in the quota and in the open loop's schedule, like any other. Its
+        kind is not known here, so it counts as a put if the workload has any writes, and otherwise as a get.
+        """
         shared = self.shared
         shared.limit_error_text(failure)
         if (node := self._wait_for_node(shared.write_route)) is None:
@@ -333,7 +339,14 @@ class ConfmanUser(FastHttpUser):
         return route(targets, self.number) == node
 
     def _report_request_end(self, kind: OperationKind, due: float | None, failure: RequestFailure | None) -> None:
-        """Report the request to the stall meter, the history, the check of values, and the statistics."""
+        """Report the request to the stall meter, the history, the check of values, and the statistics.
+
+        A request can have two nodes. If n1 redirects a write to n2, the statistics count it under n1 (``self.node``),
+        while the failure and the history name n2 (``sender.node``).
+
+        The statistics get the request by a direct call if the run has set ``count_request``. Otherwise they get
+        Locust's request event, which costs more, but which a locustfile or the ``locust`` command listens to.
+        """
         took_s = time.perf_counter() - self.begun
         shared = self.shared
         sender = self._sender

@@ -41,13 +41,24 @@ class GeneratorStrain(msgspec.Struct, frozen=True):
     cpu: float
     """In cores."""
     wait: float
-    """The share of time in which it was ready to run but had no core; 0 if unknown."""
+    """The share of time in which the thread was ready to run but had no core; 0 if unknown."""
     machine: CpuUse | None
     lags_behind_dashboard: bool = False
-    """Whether it shares its interpreter with the dashboard, and this program computed for as long as it lagged."""
+    """Whether the thread shares its interpreter with the dashboard, and this program was computing for as long as the
+    thread lagged."""
 
     @property
     def bottleneck(self) -> Bottleneck:
+        """Who is the cause, given that the load generator could not keep up. The first case that fits decides:
+
+        - The thread needed a whole core and nearly got it, as with ``cpu`` 0.85 and ``wait`` 0.08: the generator. Only
+          up to `HIGH_CPU_WAIT` of the wait counts here, since a thread with 0.45 and 0.50 did not get its core.
+        - The machine is full, or the thread had to wait on a machine that is more than 60 % busy: whoever used the
+          cores (`CpuUse.main_user`).
+        - The thread hardly waited, and it used at least half a core or was held up by the dashboard: the generator,
+          whose own bursts of work make its event loop lag.
+        - Otherwise the cause is unknown, as when the thread waited for a core on a half idle machine.
+        """
         machine = self.machine
         if self.cpu + min(self.wait, HIGH_CPU_WAIT) > CPU_LIMIT:
             return Bottleneck.GENERATOR

@@ -58,6 +58,7 @@ def unsupported_scenarios(system: System) -> tuple[str, ...]:
 
 def _why_values_unsupported(workload: Workload, system: System, payload_bytes: int, payload_kind: PayloadKind) -> str:
     sizes, facts = workload.size_weights(payload_bytes), system.facts
+    # On etcd and Consul (`LimitsValues`) the limit is a server setting, so a trial write decides later.
     if workload.value_sizes and max(sizes) > facts.largest_value and not isinstance(system, LimitsValues):
         return (
             f"value_size {format_size(max(sizes))} is too large; {facts.title} takes {format_size(facts.largest_value)}"

@@ -1,4 +1,7 @@
-"""The write probe: writes whenever nothing else does, so that elections can always be measured."""
+"""The write probe: writes whenever nothing else does, so that elections can always be measured.
+
+Write downtime shows only in writes that are attempted. In a read-only scenario, or between runs, the load sends none.
+"""
 
 from __future__ import annotations
 
@@ -116,6 +119,14 @@ class WriteProbe:
                 await asyncio.wait(late, timeout=1.0)
 
     async def _run(self) -> None:
+        """Start a write whenever no write has started for ``probe_s``, until cancelled.
+
+        A write that is due is left out in two cases. The loop then waits another ``probe_s``, so that it does not spin.
+
+        - Each live node has an unfinished write that is younger than ``hanging_gap_s`` (see `HANGING_WRITE_GAP_S`).
+          This pause is intended, so `skipped` does not count it.
+        - ``max_in_flight`` writes are still waiting for a response. `skipped` counts this case.
+        """
         skipped_at = float("-inf")
         while True:
             self._interval_changed.clear()
@@ -178,8 +189,8 @@ class WriteProbe:
         return nodes[self._rotation_index % len(nodes)]
 
     async def _attempt_write(self, node: str, number: int, started: float) -> None:
-        # Decided when the write is sent: one in flight when a run begins must not be recorded there, because its key is
-        # overwritten after the run and it would seem lost.
+        # `recording` is read when the write is sent. A write to the idle key may still be in flight when a run begins.
+        # The run must not record that write: its key is overwritten after the run, so it would seem lost.
         recording = self.recording
         key = f"{key_prefix(self._run_id)}{(1 + number) % (1 << 24):06x}" if recording else idle_key(self._run_id)
         value = f"probe {self._run_id} {number}"[-self._max_value_bytes :]
@@ -188,7 +199,7 @@ class WriteProbe:
             attempt = await self._client.attempt_put(node, PROBE_NAMESPACE, key, value, self._timeout_s)
             node, outcome, refused = attempt.node, attempt.outcome, attempt.concerns_client
         finally:
-            # Even if it is cancelled at the end of the program it is recorded, because it may have happened.
+            # A write that is cancelled at the end of the program is recorded too, because it may have been applied.
             kind, digest = Kind.PUT if recording else Kind.PROBE, value_digest(value)
             self._operation_sink.ended(
                 Operation(kind, PROBE_NAMESPACE, key, digest, started, self._clock(), node, outcome, rejected=refused)

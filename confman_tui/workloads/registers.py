@@ -28,7 +28,7 @@ def register_key(run_id: str, number: int) -> str:
 
 
 def register_value(run_id: str, value: int, max_bytes: int = MAX_VALUE_BYTES) -> str:
-    """Return the text that a register stores for the number ``value``; in a store with small values, its end."""
+    """Return the text that a register stores for the number ``value``, cut to its last ``max_bytes`` characters."""
     return f"register {run_id} {value}"[-max_bytes:]
 
 
@@ -126,7 +126,7 @@ class RegisterWorkload:
             attempt = await self._client.attempt_put(node, REGISTER_NAMESPACE, key, text, REQUEST_TIMEOUT_S)
             node, outcome = attempt.node, attempt.outcome
         finally:
-            # cancelled at the end, but it may have happened
+            # A write that `stop` has cancelled is reported too, as indeterminate: it may have been applied.
             if outcome is not WriteOutcome.NOT_SENT:
                 self._report(
                     Operation(Kind.REGISTER_WRITE, REGISTER_NAMESPACE, key, value, start, self._clock(), node, outcome)

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 _URL = re.compile(r"(?P<scheme>[A-Za-z][\w+.-]*)://(?P<credentials>[^/?#]*@)?[^/?#]*(?P<rest>.*)", re.DOTALL)
+"""Such as ``http://me:secret@127.0.0.1:6100/path``; the group *rest* is what follows the port."""
 _CREDENTIALS = re.compile(r"(?<=://)[^/]*@")
 _ADDRESS = re.compile(r"([\w.-]+|\[[\w:.]+\]):\d+")
 _DEFAULT_PORTS = {"http": 80, "https": 443}

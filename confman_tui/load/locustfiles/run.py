@@ -189,7 +189,17 @@ class LocustfileRun(BaseRun):
         }
 
     def _with_reports_of_workers(self, outcome: RunOutcome, *, by_request: bool) -> RunOutcome:
-        """Add the workers' errors and exit codes. ``by_request``: the run was ended by `stop`."""
+        """Add the workers' errors and exit codes. ``by_request``: the run was ended by `stop`.
+
+        A run that ends before its planned time has "stopped early", with two exceptions. Neither applies if `stop`
+        ended the run, or a worker was lost or killed.
+
+        - The file has a load shape, which decides itself when the run is over.
+        - Locust exited with an error code before any request. That run has failed, and must not pass for a stopped run.
+
+        By default, Locust exits with 1 if a request failed. A file can choose the code instead, as with
+        ``environment.process_exit_code = 0``. Only a chosen 0 means that the file accepts its failed requests.
+        """
         exit_codes = [abs(finished.exit_code) for finished in self._exits]
         codes_set_by_file = [abs(finished.exit_code) for finished in self._exits if finished.set_by_file]
         all_set_by_file = bool(exit_codes) and len(codes_set_by_file) == len(exit_codes)

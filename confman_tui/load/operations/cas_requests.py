@@ -1,6 +1,13 @@
-"""Increments counters by compare-and-swap. `confman_tui.checks.counters` checks the result. Like a Kubernetes API
-server, a process swaps against the state that it saw last, without reading first. It reads only after a conflict whose
-response does not say what the key holds."""
+"""Increments counters by compare-and-swap. `confman_tui.checks.counters` checks the result.
+
+Like a Kubernetes API server, a process swaps against the state that it saw last, without reading first. It reads only
+after a conflict whose response does not say what the key holds.
+
+A counter has two numbers: its *count*, which is stored in the key's value, and the store's *revision* of the key. The
+store compares revisions, but the history records only counts. It keeps them in fields that are named for other writes.
+Example: a counter has the count 7 at revision 912. The next request says "write 8 if the revision is still 912". Its
+`_Increment` has ``digest`` 8 and ``revision`` 7.
+"""
 
 from __future__ import annotations
 
@@ -26,8 +33,11 @@ _CHECKSUM_END = COUNT_DIGITS + 6
 
 
 def with_checksum(key: str, text: str) -> str:
-    """Return a `counter_text` whose count is followed by as much as fits of a checksum of the key and the rest. The
-    history has only a swap's count, so this is how a reader tells that somebody wrote the value."""
+    """Return the `counter_text` with a checksum in the six characters after the count, or in as many as the text has.
+
+    The checksum covers the key, the count and the rest of the text. The history has only a swap's count and no hash of
+    its value, so the checksum is how a reader tells that somebody wrote the whole value.
+    """
     count = text[:COUNT_DIGITS]
     rest = text[_CHECKSUM_END:]
     checksum = crc32(f"{key}{count}{rest}".encode("utf-8", "surrogatepass")) & 0xFFFFFF
@@ -42,7 +52,9 @@ def is_intact_counter(key: str, text: str, value_sizes: Iterable[int]) -> bool:
 
 class _CounterState(NamedTuple):
     revision: int
+    """The store's revision of the key, not a count; 0 if the key does not exist."""
     value: int
+    """The count."""
 
     @classmethod
     def from_versioned(cls, found: Versioned) -> _CounterState:
@@ -66,6 +78,7 @@ class CasRequests:
         self._writes = writes
         self._choose_key_number = key_chooser(keys.count, plan.workload.distribution)
         self._cached_states: dict[int, _CounterState | None] = {}
+        """The last known state of each counter, by key number. None: the counter has changed, and must be read."""
 
     def next(self) -> tuple[OperationKind, _Increment | _CounterRead]:
         """Return (operation kind, request): an increment of a random counter, or a read if its state is unknown."""
@@ -93,7 +106,11 @@ class CasRequests:
 
 
 class _Increment(Mutation):
-    """A compare-and-swap that adds 1 to ``old_count``, which `revision` holds. A conflict is not a failure."""
+    """A compare-and-swap that adds 1 to ``old_count``. A conflict is not a failure.
+
+    Both inherited fields hold counts: ``digest`` the new count, and ``revision`` the old count. The store's revision is
+    only in the request.
+    """
 
     kind = Kind.CAS
     _found: Versioned | None = None
@@ -102,7 +119,7 @@ class _Increment(Mutation):
     def __init__(
         self, namespace: str, key: str, request: HttpRequest, old_count: int, system: Swaps, on_state: _StateCallback
     ) -> None:
-        super().__init__(namespace, key, request, old_count + 1)
+        super().__init__(namespace, key, request, old_count + 1)  # `digest` is the new count
         self.revision = old_count
         self._system = system
         self._on_state = on_state
@@ -115,6 +132,7 @@ class _Increment(Mutation):
             if current is None:
                 self._on_state(None)
             else:
+                # `current.revision` is the store's revision, and `self.digest` is the count that was just written.
                 self._on_state(
                     _CounterState(current.revision, self.digest) if swapped else _CounterState.from_versioned(current)
                 )
@@ -132,7 +150,8 @@ class _Increment(Mutation):
             self._on_state(None)
             self.outcome = WriteOutcome.CONFLICT
             return True
-        # Only Consul tells a conflict by the body alone; a plug-in parses nothing but successful responses.
+        # Consul's 409 is a conflict or a missing permission, and only the body says which. A plug-in's parser must not
+        # get this body, because it parses only successful responses.
         return (
             not isinstance(self._system, PluginSystem)
             and self.accept_body(body)
@@ -145,6 +164,8 @@ def _entries_of(namespace: str, key: str, found: Versioned | None) -> list[Entry
 
 
 class _CounterRead:
+    """A read of a counter whose state is unknown after a conflict."""
+
     def __init__(self, namespace: str, key: str, read: Read, system: Swaps, on_state: _StateCallback) -> None:
         self._namespace = namespace
         self._key = key

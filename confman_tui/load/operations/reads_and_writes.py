@@ -72,13 +72,17 @@ def new_key_token(keys: Iterable[tuple[str, str]]) -> str:
 
 
 class Mutation:
-    """A request that changes a key, with the fields for the operation history. ``digest`` is a hash of the written
-    value, and ``revision`` the counter value that a compare-and-swap expects."""
+    """A request that changes a key, with the fields for the operation history.
+
+    ``digest`` becomes `Operation.value`. It is a hash of the written value for a put or an overwrite, `NO_VALUE` for a
+    delete, and the new count (no hash) for a compare-and-swap of a counter.
+    """
 
     kind: Kind
     outcome = WriteOutcome.ACKNOWLEDGED
     """The outcome unless the request fails. Checking the response may change it."""
     revision = 0
+    """For a compare-and-swap, the counter's old count, which is not the store's revision. 0 for other requests."""
     started = 0.0
     """When the request was first sent; set by the Locust user that sends it."""
 
@@ -129,7 +133,7 @@ class Write(Mutation):
 
 
 class WriteMaker:
-    """Builds writes to keys that were never used before, and those of the warm-up."""
+    """Builds writes to keys that were never used before, and the warm-up's overwrites of a fixed set of keys."""
 
     def __init__(self, plan: RunPlan, *, digests: bool) -> None:
         """With ``digests``, each value's digest is computed, so that the write can be verified later."""

@@ -33,19 +33,28 @@ _MIN_ECHO_CHARS = 12
 _VALUE = "(value)"
 
 _MESSAGE_FIELD = re.compile(r"(?i)title|details?|err(ors?)?|.*(message|msg|description)s?|reason|cause|what")
+"""The names of JSON fields that hold a message, such as ``errors``, ``detail`` or ``errorMessage``."""
 _DATA_FIELD = re.compile(r"(?i)v$|.*(val|data|body|payload|content|current|actual|stored|prev|old|request)")
+"""The names of fields and parameters that may hold a stored value, such as ``v``, ``value`` or ``prev_kv``."""
 _FIELDS_WITHOUT_VALUE = ("key", "type", "op", "verb", "method", "target", "result")
 _JSON_STRING = re.compile(r'(?:"([^"\\]*+)"\s*:\s*)?"((?:[^"\\]++|\\.)*+)"?(\s*:)?')
-"""A string that may be cut off, with its field's name before it, or with a colon after it if it is a name itself."""
+"""A string that may be cut off, with its field's name before it, or with a colon after it if it is a name itself.
+Examples: ``"value": "blue"``, and ``"value": "bl`` at the end of the text."""
 _OWN_KEY = re.compile(r"(?:bench-[\w/-]{1,80}/)?key-[0-9a-f]{12}")
+"""Such as ``bench-small-001/key-00a1b2c3d4e5``."""
 _LONG_ENCODED_TEXT = re.compile(r"[A-Za-z0-9+/%\\]{80,}=*")
 _ENCODED_TEXT = re.compile(r"(?:[A-Za-z0-9+/%]|\\+[u/]){8,}(?:=+(?![\w(]))?")
+"""What may be base64, also with the escapes of a URL or of JSON, such as ``q3Zr8/kX0aPw``."""
 _WORD_OR_NUMBER = re.compile(r"[A-Z]?[a-z]+|[A-Z]+|\d+")
 _ID_OR_PATH = re.compile(r"[0-9a-f]{,16}|[0-9A-Z]{,16}|[a-z0-9]*/[a-z0-9/]*")
+"""Texts that look random but are no values, such as the member ID ``8e9e05c52164694d`` or ``/v1/sys/leader``."""
 _OWN_JSON_OR_BYTE_LIST = re.compile(r'\{\\*"revision\\*": ?\\*"(?:.*\}(?![,\]])|.*)|\[(?:\d{1,3},? ?){8,}+\]?')
+"""A value of --payload-kind json, such as ``{"revision":"00a1b2c3d4e5","backends":[]}``, or a value printed as bytes,
+such as ``[113 51 90 114 56 47 107 88]``."""
 _NAMED_VALUE = re.compile(
     r"""(?i)(value\\?["']?(?: is| was)? ?[:=]? ?)(?:"(?:[^"\\]|\\.)*"?|(?<!\w)'[^']*'?|(?<==)\S+)"""
 )
+"""A text that the message calls a value, as in ``has the value "blue"`` or ``value=blue``."""
 
 
 def reply_text(body: bytes, sent_path: str = "", sent_body: bytes | None = None) -> str:

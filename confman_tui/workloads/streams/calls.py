@@ -64,6 +64,8 @@ class CallAttempt(msgspec.Struct, Generic[_T], frozen=True):
     def to_operation(
         self, kind: Kind, client_id: int, *, key: str = "", value: int = 0, revision: int = 0
     ) -> Operation:
+        """Return the history's record of this call. For a lease, ``revision`` is no revision, but a TTL in seconds or a
+        `LeaseState`: see the table in `confman_tui.history.stream_records`."""
         outcome = WriteOutcome.UNKNOWN if self.result is None else WriteOutcome.ACKNOWLEDGED
         return Operation(kind, "", key, value, self.start, self.end, self.node, outcome, None, client_id, revision)
 

@@ -26,6 +26,7 @@ async def revoke_registered(client: ClusterClient, requests: LeaderRequests, nam
     if system is None or not namespace.endswith("-000"):
         return
     entry = await requests.run_on_leader(client.get_entry, namespace, LEASE_RANGE_KEY)
+    # The run's ID and its limit of serial numbers, such as 00000000000004d2+1000.
     found = re.fullmatch(r"([0-3][0-9a-f]{15})\+([0-9]{1,6})", entry.value) if entry else None
     if found is None:
         return

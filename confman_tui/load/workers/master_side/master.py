@@ -157,7 +157,7 @@ class Master:
         for worker in self.workers.values():
             worker.in_run = False
         for local in self._unjoined_local_workers():
-            self._launcher.reap(local)  # it was given up while its process still runs
+            self._launcher.reap(local)  # a worker that was dropped, but whose process still runs
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None:
         self.send_locust_message(worker.id, MessageKind.MESSAGE, messages.encode(message))
@@ -175,7 +175,7 @@ class Master:
             dispatcher = locust_hacks.users_dispatcher(self.runner)
             if dispatcher is not None and node.state != STATE_MISSING and len(self.runner.clients):
                 dispatcher.remove_worker(node)
-        # if it comes back, runs no longer wait for it
+        # Tell it to quit in case it is still alive: no run waits for this worker any more.
         with contextlib.suppress(RPCError):
             self.send_locust_message(worker.id, "quit", None)
         if self._closed:
@@ -214,14 +214,24 @@ class Master:
             held_up_s = at - then - CHECK_EVERY_S
             then = at
             for worker in list(self.workers.values()):
-                if held_up_s > CHECK_EVERY_S:  # what it has sent meanwhile was not read yet
+                if held_up_s > CHECK_EVERY_S:
+                    # The master itself was held up, and has not yet read what the worker has sent meanwhile.
                     worker.last_message_at = min(at, worker.last_message_at + held_up_s)
                 else:
                     self._check_worker(worker, at)
 
     def _check_worker(self, worker: WorkerRecord, at: float) -> None:
-        """Drop a worker that has exited or missed its heartbeats, or report one that is late at the time ``at``. A
-        local worker that is silent in a run stands still, and is waited for until the run ends."""
+        """Drop a worker that has exited or missed its heartbeats, or report a worker that is late at the time ``at``.
+
+        A worker is late if it sends nothing for `WORKER_LATE_AFTER_S` during a run, and has not yet reported that its
+        last request has ended. What follows depends on where the worker runs:
+
+        - A local worker is a child process, so the master sees that it is still alive. It only stands still, as after
+          SIGSTOP, and reports that period itself when it continues. So the run stays valid, and Locust's heartbeat
+          countdown is reset until the run ends.
+        - A remote worker may be gone. The run becomes invalid when the worker is late, and the worker is dropped when
+          Locust declares it missing.
+        """
         how = worker.local.describe_exit() if worker.local is not None else ""
         if how and worker.local is not None:
             self._launcher.reap(worker.local)

@@ -1,6 +1,11 @@
-"""Checks that a worker's report or a master's plan is plausible, once its fields are known to be within bounds. Workers
-with the token are trusted to report honest metrics. But a report about a future second, about unknown nodes, or about
-another worker's writes would spoil the other workers' metrics, the verification and the files."""
+"""Checks that a worker's report or a master's plan is plausible, once its fields are known to be within bounds.
+
+The master checks each report as it arrives, and expels a worker whose report can't be true. A worker checks each plan
+before it prepares the run.
+
+Workers with the token are trusted to report honest metrics. But a report about a future second, about unknown nodes, or
+about another worker's writes would spoil the other workers' metrics, the verification and the files.
+"""
 
 from __future__ import annotations
 
@@ -55,6 +60,7 @@ class WorkerReportChecker:
         self._checks_values = plan.check_values != "off"
         self._warmup_keys = frozenset(plan.warmup_keys)
         self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
+        # With the token 00a1b, this matches key-00a1b2c3d4e5.
         self._match_own_key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
         self._last_second_number = 0
         self._writes = 0
@@ -81,6 +87,11 @@ class WorkerReportChecker:
     def _check_counts(
         self, counts: SecondCounts, run_started_at: float, received_at: float, nodes: Collection[str]
     ) -> None:
+        """Check the counts of one second, or of the part of that second that belongs to the warm-up.
+
+        Each time must lie between the run's start and the report's arrival, give or take `MAX_CLOCK_ERROR_S`. A
+        "standstill" is a period in which the worker's process did not run, as after Ctrl-Z.
+        """
         if not run_started_at - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= received_at + MAX_CLOCK_ERROR_S:
             raise Implausible("a second of another time")
         if counts.stopped_at is not None and not (
@@ -94,6 +105,7 @@ class WorkerReportChecker:
             raise Implausible("requests to a node that is not the run's")
         if not counts.worker_cpu.keys() | counts.worker_wait.keys() <= {self._share.name}:
             raise Implausible("metrics of another worker")
+        # The marks are a flat list in groups of four: start, end, successful reads, failed reads.
         marks = counts.read_marks
         if len(marks) % 4 or any(marks[place] > marks[place + 1] for place in range(0, len(marks), 4)):
             raise Implausible("reads of no time")
@@ -126,6 +138,16 @@ class WorkerReportChecker:
                 raise Implausible("a write to a node that is not the run's")
 
     def _writes_assigned_key(self, write: Operation) -> bool:
+        """Return whether this run's plan lets this worker report such an operation on this key.
+
+        The checks after the run trust these records: an invented write would look like a lost write.
+
+        - A put creates a new key, whose name must have this worker's token.
+        - The warm-up overwrites `RunPlan.warmup_keys`, even if the workload itself has no overwrites.
+        - A `Kind.VALUE_READ` is no write, but arrives in the same message. It is a read in the workload's key space or,
+          if there is none, in one of the run's namespaces.
+        - Any other write must be of a kind in the workload, and in the key space, which all workers share.
+        """
         if write.kind is Kind.PUT:
             return write.namespace in self._namespaces and self._match_own_key(write.key) is not None
         if write.kind is Kind.OVERWRITE and (write.namespace, write.key) in self._warmup_keys:
@@ -157,6 +179,12 @@ def _parts_add_up(counts: OperationCounts) -> bool:
 
 
 def _check_counts_add_up(counts: SecondCounts) -> None:
+    """Check that the different counts of one second's requests agree.
+
+    ``by_node`` has every request. The other fields count the same requests again, or some of them. If ``by_node`` has 3
+    failed puts, ``failures`` must have exactly 3 puts as well, by cause and text. Requests without a latency
+    (``untimed``) or with a name (``named``) come only from a locustfile, and these workers never run a locustfile.
+    """
     requests = sum(request_counts(counts.by_node).values())
     failed = sum(counts.failures.values())
     if requests > MAX_REQUESTS_PER_SECOND:
@@ -171,6 +199,7 @@ def _check_counts_add_up(counts: SecondCounts) -> None:
     for (kind, _cause, _text), count in counts.failures.items():
         sums[kind] += count
     ok = requests - failed
+    # `uncorrected` is empty in a closed loop, and has every success in an open loop.
     if counts.named or sums != by_kind or sum(counts.uncorrected.values()) not in (0, ok):
         raise Implausible("requests that do not add up")
     if sum(counts.unsent.values()) > failed:
@@ -211,7 +240,7 @@ def _has_plausible_limits(plan: RunPlan) -> bool:
         and (plan.rate is None or 0 <= plan.rate <= MAX_RATE)
         and 0 < plan.request_timeout_s <= _MAX_RUN_S
         and 0 < plan.keepalive_s <= _MAX_RUN_S
-        and plan.csv_prefix is None
+        and plan.csv_prefix is None  # the master removes this path from the plan that it sends
         and len(plan.keys) <= _MAX_SEEDED_KEYS
         and len(plan.namespaces) <= _MAX_NAMESPACES
         and len(plan.warmup_keys) <= MAX_WARMUP_KEYS
@@ -223,8 +252,10 @@ def _has_plausible_workload(plan: RunPlan) -> bool:
     workload, keys = plan.workload, plan.key_space
     min_wait, max_wait = plan.wait_s
     if keys is None:
+        # Overwrites, deletes, lists and compare-and-swaps need a key space.
         has_its_keys = workload.mix.keys() <= {OperationKind.GET, OperationKind.PUT}
     else:
+        # A worker may overwrite and delete these keys, so they must be in this program's own namespaces.
         has_its_keys = (
             1 <= keys.count <= MAX_KEYS
             and 0 <= keys.listed_count <= MAX_LIST_SIZE
