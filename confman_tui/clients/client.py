@@ -81,7 +81,7 @@ _OUTCOME_WITHOUT_RESPONSE: Final = {
 
 
 def _is_server_failure(status: int) -> bool:
-    """A 501 only says that the server has no such request, as a 404 does."""
+    """Return whether the status is a 5xx other than 501, which only says that there is no such request, like a 404."""
     return status >= 500 and status != HTTPStatus.NOT_IMPLEMENTED
 
 
@@ -232,8 +232,20 @@ class ClusterClient(BaseClient):
         return count
 
     async def status(self, node: str) -> Status:
-        """Request a node's status. Raise UnknownSystemError for another kind of server, and RejectedError if the node
-        requires a login or reports impossible values. Any other refusal, as of a proxy, raises RefusalError."""
+        """Request a node's status, which may take several requests.
+
+        If there is no valid status, the error says what is known about the server. A `StatusError` is ``foreign`` if
+        the response does not show that it comes from the expected system.
+
+        - NoLeaderError: the status needs a login, and the login needs a leader, as on etcd 3.6. The credentials may
+          well be right.
+        - ThrottledError or DeniedError: a foreign 429, 401 or 403, as from a proxy. It says nothing about the node.
+        - UnreachableError: no response, or a foreign 502, 503 or 504, by which a proxy says that it got none.
+        - StatusFailedError: another foreign 5xx except 501, which any server may send.
+        - UnknownSystemError: any other foreign response, such as a web server's 404.
+        - RejectedError: the expected system requires a login, or reports impossible values.
+        - PluginCallError: the plug-in raised an exception.
+        """
         try:
             reader = self.system.status_reader() if self.system.facts.is_plugin else self.system
             while True:
@@ -286,7 +298,7 @@ class ClusterClient(BaseClient):
         response = await self.invoke(node, request, bounds.MAX_HEALTH_BYTES)
         if response.outcome.meaning is Meaning.FORBIDDEN:
             if in_status is not None and parse_list is not in_status:
-                self._member_list_forbidden = True  # for good, since a server may log each denied request
+                self._member_list_forbidden = True  # never tried again: a server may log each denied request
                 return await self.members(node)
             raise KeyReadOnlyError(f"{response.outcome.text}: it needs {self.system.members_permission}")
         if response.outcome.meaning is not Meaning.DONE:
@@ -315,7 +327,7 @@ class ClusterClient(BaseClient):
         if not (status.leads and status.ready):
             raise NoLeaderError(f"{self._short_name(node)} is not the leader")
 
-    # One write whose outcome is what matters
+    # Single writes that return their outcome instead of raising
 
     async def attempt_put(
         self, node: str, namespace: str, key: str, value: str, timeout_s: float = 2.0

@@ -33,9 +33,15 @@ _LOOPBACK_HOSTS: Final = ("localhost", "127.0.0.1", "[::1]")
 def target_of(
     location: str, request_url: str, nodes: Sequence[str], aliases: Mapping[str, str] = NO_ALIASES
 ) -> str | None:
-    """Return the configured node that a raw ``Location`` header points to, or None. Never raises. The normalised
-    address must be in ``nodes`` or ``aliases``. An address with a user, a control character, a blank or a backslash
-    matches no node. A relative reference is resolved against ``request_url``."""
+    """Return the configured node that a raw ``Location`` header points to, or None. Never raises.
+
+    With ``http://127.0.0.1:6200`` among the ``nodes``, ``http://127.0.0.1:6200/api/v1/namespaces`` leads to that node.
+    So does ``http://localhost:6200/``, because the loopback interface has several names. ``aliases`` maps further
+    addresses to nodes. A relative reference is resolved against ``request_url``.
+
+    An address with a user, a control character, a blank or a backslash matches no node, since parsers disagree about
+    its host.
+    """
     location = location.strip(" \t")
     if not location or len(location) > _MAX_LOCATION_CHARS or _CONTROL_CHARACTER.search(location):
         return None

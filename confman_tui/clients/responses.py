@@ -53,6 +53,17 @@ class NodeResponse:
 
 
 def error_of(response: NodeResponse, node_name: str, system: System) -> ClusterError:
+    """Return the error to raise for a response that the caller did not expect.
+
+    The class matters, because callers repeat an idempotent request after a `RETRYABLE` error. Usually the response's
+    `Meaning` gives the class (`_ERRORS`). If it does not, the HTTP status decides:
+
+    - 502, 503 or 504, as from a proxy whose node is down: NotReplicatedError, which is retryable.
+    - Another 5xx: RejectedError, which is not.
+    - Anything else, such as a web server's 404: UnknownSystemError.
+
+    The message is the system's own explanation with its advice, if there is one.
+    """
     meaning, _, text = response.outcome
     if meaning is Meaning.PLUGIN_ERROR:
         return PluginCallError(text)

@@ -49,6 +49,7 @@ class NodeNames:
         addresses = sorted((address for address in self._by_address if ":" in address), key=len, reverse=True)
         if not addresses or ":" not in text:
             return text
+        # A command in backticks, which stays, or a whole address: the :6100 in "500 from :6100", but not in ":61000".
         pattern = rf"{_IN_BACKTICKS}|(?<![\w./\]-])(?:{'|'.join(map(re.escape, addresses))})(?![\w/])"
         return re.sub(pattern, lambda found: self._by_address.get(found[0], found[0]), text)
 

@@ -31,7 +31,11 @@ class ListParser:
         self._has_items = False
 
     def feed(self, data: bytes) -> Iterator[Any]:
-        """Yield the items that these bytes complete. Raise ValueError if they are not a JSON list."""
+        """Yield the items that these bytes complete. Raise ValueError if they are not a JSON list.
+
+        The bytes may end anywhere. ``[{"a": 1}, {"b`` yields the first item, and keeps ``{"b`` for the next call. This
+        loop reads only the list's own brackets and commas, and leaves each item to `json`.
+        """
         self._unparsed_text += self._utf8_decoder.decode(data)
         place = 0
         text = self._unparsed_text
@@ -49,7 +53,7 @@ class ListParser:
                 self._list_started = True
                 place += 1
             elif letter == "]" and not (self._expects_item and self._has_items):
-                self._list_ended = True
+                self._list_ended = True  # after an item or in an empty list, but not after a comma as in "[1,]"
                 place += 1
             elif not self._expects_item:
                 if letter != ",":

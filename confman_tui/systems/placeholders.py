@@ -41,6 +41,8 @@ _PLACEHOLDER = re.compile(
     r"(?a)\{(?P<escaped>\{[\w:]+\})\}"
     r"|(?<!\$)\{(?:(?P<name>(?:relay:)?[A-Za-z_]\w*)\}|env:(?P<variable>[^{}]+)\}|(?P<list>all|others|first|each):)"
 )
+"""A placeholder such as ``{port}``, ``{relay:port}`` or ``{env:BIN}``, the start of a list such as ``{first:``, or an
+escaped placeholder such as ``{{port}}``. A shell's variable in braces after a dollar sign is none."""
 _EACH = "{each:"
 _ASSIGNMENT = re.compile(r"(?a)[A-Za-z_]\w*=")
 

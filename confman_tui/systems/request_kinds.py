@@ -17,10 +17,12 @@ _ETCD_READ = re.compile(
     r"|cluster/member/list|auth/(status|(user|role)/(get|list))|election/(leader|observe))(\?.*)?"
     r"|/?etcdserverpb\.\w+/(Range|Watch|LeaseTimeToLive|LeaseLeases|Status|Hash|HashKV|Snapshot|MemberList)"
 )
+"""A path of the JSON gateway such as ``/v3/kv/range``, or a gRPC method such as ``/etcdserverpb.KV/Range``."""
 _ETCD_TRANSACTION = re.compile(r"/v3\w*/kv/txn(\?.*)?")
 _ETCD_WRITE_IN_TRANSACTION = re.compile(rb'"request_?(put|delete_?range)"', re.IGNORECASE)
 _CONSUL_VERB = re.compile(rb'"verb"\s*:\s*"([^"]*)"', re.IGNORECASE)
 _VAULT_READ = re.compile(r"/v1/(.*/)?(auth/token/lookup(-\w+)?|sys/capabilities(-\w+)?|sys/(leases|wrapping)/lookup)")
+"""Requests that only look something up, such as ``/v1/auth/token/lookup-accessor``."""
 
 IsRead = Callable[[HttpRequest], bool]
 

@@ -28,6 +28,7 @@ from confman_tui.core.errors import UsageError
 CLIENT_CERTIFICATE = "the client certificate"
 _TIMEOUT_S = 2.0
 _PEM_CERTIFICATE_PATTERN = re.compile(rb"-BEGIN CERTIFICATE-+([^-]+)")
+# A certificate's validity, such as b"\x30\x1e\x17\x0d260101000000Z\x17\x0d360101000000Z" for 2026 to 2036.
 _DER_VALIDITY_PATTERN = re.compile(
     rb"(?s)\x30."  # a SEQUENCE and its length
     rb"(?:\x17\x0d|\x18\x0f)\d+Z"  # notBefore: a UTCTime or a GeneralizedTime

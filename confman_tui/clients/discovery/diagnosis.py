@@ -22,6 +22,7 @@ from confman_tui.systems.interface import HttpRequest, StatusError, System
 
 TIMEOUT_S = 1.0
 _HTTP2_SETTINGS_FRAME = re.compile(rb"\x00\x00.\x04\x00{5}", re.DOTALL)
+"""The header of the frame with which a gRPC server begins; in hex, for example, 00 00 06 04 00 00 00 00 00."""
 _CONSUL_PORTS = {8300: "server RPC", 8301: "LAN gossip", 8302: "WAN gossip", 8600: "DNS"}
 _CONNECTION_LIMIT_MESSAGE = "this address has used up Consul's limit of connections (http_max_conns_per_client)"
 
@@ -40,7 +41,17 @@ class _Response(NamedTuple):
 
 
 async def diagnose(node: str, tls: ssl.SSLContext, expected: System | None = None) -> Diagnosis | None:
-    """Explain why an endpoint's status request failed; None if there is nothing to add to its error."""
+    """Explain why an endpoint's status request failed; None if there is nothing to add to its error.
+
+    This sends ``GET /version``, and goes by what comes back:
+
+    - For an ``http://`` address, no HTTP response or a 400: the port may expect TLS, so a handshake is tried. A Go
+      server with TLS responds to plain HTTP with a 400.
+    - An HTTP response: further requests look for another system, or for etcd's peer or metrics port.
+    - An HTTP/2 frame: the port serves only gRPC.
+    - For an ``https://`` address, not a single byte: the port may serve plain HTTP, so that is tried.
+    - Still nothing: this is no client port, such as Consul's 8300, or Consul's limit of connections is reached.
+    """
     context = tls if node.startswith("https:") else None
     address = node.partition("://")[2]
     try:
@@ -149,7 +160,7 @@ def _is_status_response_of(system: System, response: _Response) -> bool:
 
 
 async def _speaks_tls(node: str) -> bool:
-    """Try a TLS handshake. Nothing is sent over it, so the certificate need not be checked."""
+    """Return whether the port responds to a TLS handshake. No data is sent, so the certificate need not be checked."""
     try:
         async with asyncio.timeout(TIMEOUT_S):
             context = make_context(TlsOptions(insecure=True))

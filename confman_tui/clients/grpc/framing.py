@@ -112,8 +112,8 @@ def request_headers(secure: bool, authority: str, path: str, metadata: Iterable[
 
 
 def _encode_hpack_string(text: str) -> bytes:
-    """Return the text behind its length (RFC 7541, 5.1). A length below 127 is one byte. Any other is the byte 127,
-    and then the rest in groups of 7 bits, lowest first, with the top bit set in all but the last."""
+    """Return the text's length, followed by the text (RFC 7541, 5.1). A length below 127 is one byte. Any other is the
+    byte 127, and then the rest in groups of 7 bits, lowest first, with the top bit set in all but the last."""
     data = text.encode("ascii")
     length = bytearray((min(len(data), 127),))
     rest = len(data) - 127
@@ -412,6 +412,15 @@ class Channel:
         return out
 
     def _on_control(self, kind: int, flags: int, stream: int, payload: bytes) -> bytes:
+        """Handle a frame other than HEADERS and DATA, and return the bytes to send in response.
+
+        RST_STREAM and GOAWAY decide whether a failed write is indeterminate. `NotProcessedError` says that it was
+        certainly not applied, so it needs the server's word, and no response may have begun (RFC 9113, 8.7):
+
+        - RST_STREAM with the code REFUSED_STREAM. After any other reset, the call may have been applied.
+        - GOAWAY that names an earlier stream as the last one processed. If our call is stream 5, a GOAWAY with 3 fails
+          it. After a GOAWAY with 5 the call goes on, but the connection gets no further call.
+        """
         _check_control_frame(kind, stream, payload)
         if kind == _WINDOW_UPDATE:
             increment = int.from_bytes(payload) & _UINT31_MAX
@@ -421,6 +430,8 @@ class Channel:
                 self._stream_window += increment
         elif kind == _PING and not flags & _ACK:
             ack = _frame(_PING, _ACK, 0, payload)
+            # Only a bandwidth ping's acknowledgement is delayed (`_CALLS_PER_BANDWIDTH_PING`), and only one at a time.
+            # A request that waits for a wider window needs the server's estimate at once.
             if payload != _BANDWIDTH_PING or self._delayed_ping_ack or self._unsent:
                 return ack
             self._delayed_ping_ack = ack

@@ -80,7 +80,17 @@ class RangeStreamTranslator:
         self._kvs_list_started = False
 
     def next_part(self, channel: Channel) -> bytes:
-        """Return the next part of the JSON body, or raise MalformedError."""
+        """Return the next part of the JSON body, or raise MalformedError.
+
+        Each call translates the protobuf fields that have arrived completely. The parts add up to one JSON object:
+
+            {"header":{...},"kvs":[{...},{...}    the first keys; the list is left open
+            ,{...},{...}                          further keys
+            ],"more":true,"count":"900"}          once the call has its status: the remaining fields
+
+        The caller has already got the HTTP status 200. So if the call fails or the message is incomplete, only an
+        exception can keep a partial list from passing for the whole list.
+        """
         size = complete_fields_size(channel.body)
         self._remaining_bytes -= size
         fields = self._decode(bytes(channel.body[:size]))

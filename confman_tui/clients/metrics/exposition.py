@@ -28,6 +28,7 @@ MAX_COUNT: Final = 2**53
 _HISTOGRAM_SUFFIXES: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
 _P99: Final = 'quantile="0.99"'
 _PROCESS_START: Final = re.compile(r"\nprocess_start_time_seconds (\d{1,12}(?:\.\d{1,20})?(?:e\+\d\d)?)\s")
+"""A line such as ``process_start_time_seconds 1.79870000025e+09``."""
 
 
 class ExpositionError(ValueError):

@@ -143,6 +143,7 @@ def _samples(body: bytes, name: str) -> Iterator[tuple[bytes, float]]:
     """Yield the labels and value of a metric's valid samples. Searching is far cheaper than parsing it all."""
     if not name:  # the system has no such series
         return
+    # A line such as: etcd_server_id{server_id="9e737febb6b99eee"} 1
     pattern = b"\n" + re.escape(name.encode()) + rb"(?P<labels>\{[^\n]{0,500}\})? (?P<value>\S{1,40})"
     for sample in islice(re.finditer(pattern, body), MAX_LINES):
         with suppress(ValueError):

@@ -58,7 +58,8 @@ _MEANING_BY_PROBLEM_TITLE: Final = {
     "Replication failed": (Meaning.NOT_REPLICATED, False),
 }
 FAILED_REQUEST_LOG_PATTERN: Final = r"^Read barrier failed|failed Raft replication|: Replication failed"
-"""What a node logs about requests that waited for Raft in vain, whatever held them up."""
+"""What a node logs about requests that waited for Raft in vain, whatever held them up, such as a message that begins
+with ``Read barrier failed``."""
 
 
 class Confman:
@@ -259,7 +260,15 @@ class _ConfmanRead:
             self._expected_prefix += expected_value.first(min(expected_value.size, compared_chars)).encode()
 
     def accept_body(self, body: bytes | None) -> bool:
-        """Return whether a response has the expected key and value. Compares bytes (0.2 µs) before it parses."""
+        """Return whether a response has the expected key and value. Compares bytes (0.2 µs) before it parses.
+
+        The body usually begins with known bytes, such as ``{"namespace":"n","key":"k","value":"q3Zr``. They may cover
+        only the start of the value, so a closing quote at the expected offset shows that the length is right. That
+        offset is 0 if any value is accepted.
+
+        Confman's JSON has an escape for each ``+``, which seeded values contain. So a body that begins differently is
+        compared again without these escapes. If the bytes still differ, the body is parsed, and that decides.
+        """
         if body and body.endswith(b"}"):
             at = self._closing_quote_offset
             if body.startswith(self._expected_prefix):

@@ -159,8 +159,13 @@ class Consul:
     )
 
     def status(self, code: int, body: bytes) -> Status:
-        """Parse ``/v1/agent/self``, which names the leader by its Raft address. A non-voter counts as a learner: a read
-        replica always, a restarted server for 10 to 25 s."""
+        """Parse ``/v1/agent/self``, which names the leader by its Raft address.
+
+        - A client agent has no Raft state, and only forwards requests to the servers. It counts as a proxy.
+        - A server is ready if it knows a leader and is in the latest Raft configuration. A removed server is not.
+        - A non-voter counts as a learner: a read replica always, a restarted server for 10 to 25 s.
+        - Any other body raises StatusError. An ACL error shows that this is Consul, so that error is not ``foreign``.
+        """
         try:
             agent = json.loads(body)
             if "Server" in agent["Config"] and not agent["Config"]["Server"]:
@@ -235,6 +240,14 @@ class Consul:
         return datetime.fromisoformat(expiry).timestamp() if expiry else None
 
     def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
+        """Classify a response by its status or, since most errors are a 500, by its text.
+
+        Two statuses have several meanings:
+
+        - A 404 is a missing key only if its body is empty. A 404 with a text does not prove that the key is absent.
+        - A 429 is throttling, by a limit on requests or on connections. But autopilot's health report also has this
+          status while a server is unhealthy, and that is a valid response.
+        """
         whole = message_line((body or b"")[:_MAX_ACL_ERROR_CHARS].decode("utf-8", "replace"), _MAX_ACL_ERROR_CHARS)
         text = whole if "Permission denied" in whole else line(whole, 100)
         if code == 404 and not text:
@@ -387,7 +400,7 @@ class _ConsulStatusReader:
             if known.proxy:
                 self.status_request = _LEADER_REQUEST
                 return None
-            # without a leader, a server that has just started blocks that request for 7 s
+            # Without a leader, a server that has just started blocks the request for the list of servers for 7 s.
             if known.leader is not None and self._may_list_servers:
                 self.status_request = _SERVERS_REQUEST
                 return None
@@ -411,7 +424,8 @@ class _ConsulStatusReader:
             self._waiting_at_index = None
 
     def _with_vote(self, known: Status, servers_body: bytes) -> Status:
-        """Return the status with what the list of servers says of this one; unchanged if there is no such list."""
+        """Return the status with this server's membership and vote from the list of servers; unchanged if the body is
+        no such list."""
         try:
             votes = [one["Voter"] for one in json.loads(servers_body)["Servers"] if one["Address"] == known.member]
         except (ValueError, KeyError, TypeError, RecursionError):

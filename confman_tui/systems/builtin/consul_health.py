@@ -47,6 +47,8 @@ def _servers_in_status(body: bytes) -> MemberList:
 
 
 _RAFT_SERVER_PATTERN: Final = re.compile(r"Suffrage:(\w+) ID:(\S+) Address:([^\s}]+)")
+"""One server in a Raft configuration, such as
+``{Suffrage:Voter ID:6048135c-01b1-f64c-dca8-c4af8788393d Address:127.0.0.1:8313}``."""
 SIGNS: Final = Signs(
     # The catalog is filtered by a token's permissions, but never refused.
     serves=Sign(

@@ -220,11 +220,20 @@ class Etcd:
         return token
 
     def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
-        """Classify a response by its message, since one status can mean "not applied" or "unknown"."""
+        """Classify a response by its message, since one status can mean "not applied" or "unknown".
+
+        "no leader" and "request timed out" can both come with a 503. After the first, a write was certainly not
+        applied. After the second, it may still be committed. If the message is not in `_ERROR_MEANINGS`:
+
+        - A gRPC code for a bad request means that the write was not applied.
+        - Any other error with a message and a code is taken for etcd's, and leaves the write indeterminate.
+        - A body without them is not from etcd, but for example from a proxy.
+        """
         if code == 200:
             return _SUCCESS
         response = json_object_or_empty(body)
         text = _error_message(response)
+        # The gateway refuses a client certificate with a "CommonName" in plain text, not in JSON.
         if not text and code == 400 and body:
             text = message_line(body[:1024].decode("utf-8", "replace"), 100)
         for part, meaning, not_done in _ERROR_MEANINGS:

@@ -40,6 +40,7 @@ LIMITS: Final = HealthLimits(
 )
 
 _ALARM_PATTERN: Final = re.compile(r"(?:memberID:\s*(\d{1,20})\s+)?alarm:\s*([A-Z_]{1,20})")
+"""Such as ``memberID:8 alarm:NOSPACE``."""
 _MAX_ERRORS: Final = 64
 
 

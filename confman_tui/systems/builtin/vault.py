@@ -151,14 +151,19 @@ class Vault(Plugin):
         return {"X-Vault-Token": secret}
 
     def setup(self, writing: bool) -> Steps[Mapping[str, str]]:
-        """Detect the mount's KV version, and refuse other engines, in which a write could mean anything. A cluster
-        can be monitored without the mount."""
+        """Detect the mount's KV version, and refuse other engines, in which a write could mean anything.
+
+        A missing mount is an error only if the command writes, because a cluster can be monitored without the mount.
+        Even then it is no error here if the token lacks our policy: that token is denied later. In both cases the
+        returned version is ``auto``, by which `__init__` and `outcome` know that the mount was not found.
+        """
         response = yield Request("GET", f"/v1/sys/internal/ui/mounts/{self._mount}", headers=self._in_namespace)
         if self.outcome(response) is Outcome.MISSING:
             if writing and (text := (yield from self._missing_mount_text())):
                 raise PluginError(text)
             return {"version": _AUTO}
         found = response.json()["data"]
+        # For a path within a mount, such as secret/team, Vault describes the mount that contains it.
         if found["type"] not in ("kv", "generic") or found["path"] != f"{self._mount}/":
             raise PluginError(f"{self._mount} is not a KV secrets engine: name one with --system-option mount=PATH")
         version = (found["options"] or {}).get("version") or "1"
@@ -167,7 +172,8 @@ class Vault(Plugin):
         return {"version": version}
 
     def _missing_mount_text(self) -> Steps[str]:
-        """Return nothing for a token that lacks our policy. It sees no mount anyway, and is denied later."""
+        """Return the error text for a missing mount, or "" if the token lacks our policy. Such a token sees no mount
+        even if there is one, and its requests are denied later."""
         response = yield Request("GET", "/v1/sys/internal/ui/mounts", headers=self._in_namespace)
         mounts = response.json().get("data", {}).get("secret", {})
         visible = ", ".join(sorted(path for path, mount in mounts.items() if mount["type"] == "kv"))

@@ -62,6 +62,11 @@ _MAX_STATUS_REQUESTS: Final = 5
 
 
 def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
+    """Raise PluginError or PluginCallError for the mistakes in a plug-in that show without a cluster.
+
+    The requests for a dummy key are built but never sent, so that a broken ``put``, ``delete`` or ``get`` fails here
+    and not during a run.
+    """
     key = "/".join(_DUMMY_KEY)
     for method in (
         "status",
