@@ -55,7 +55,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     open_missing_streams()
     ensure_home()
     code = _run_command_line(argv)
-    # of background work that no session has supervised
+    # Report an exception of a background task or thread that no session has supervised.
     if (unexpected := [*take_unexpected()]) and code != errors.EXIT_CRASH:
         reason = exit_reason_of(unexpected[0])
         print(f"confman-tui: {reason.text}", file=sys.stderr)
@@ -109,7 +109,7 @@ def _parse_command_line(words: Sequence[str]) -> ParsedCommandLine:
     try:
         return parse(words)
     except errors.UsageError:
-        remember(secrets_in_command(words))  # the error may quote one of them
+        remember(secrets_in_command(words))  # the error may quote a word that holds a secret
         raise
 
 

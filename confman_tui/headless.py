@@ -1,6 +1,11 @@
 """The headless front end: runs each command on a session, and prints its events and its result.
 
-What only one command needs is imported in its function, so that the other commands start sooner."""
+A `Session` holds one command's connection to the cluster, its runs and its findings. A command is described by a
+`SessionTask`, which a `TaskRunner` runs. The ``run_*`` functions take the runner as an argument, so that another front
+end can run the same task. ``ab`` and ``hunt`` start many clusters, and have runners of their own instead.
+
+What only one command needs is imported in its function, so that the other commands start sooner.
+"""
 
 from __future__ import annotations
 
@@ -68,7 +73,7 @@ _Result = TypeVar("_Result")
 
 
 def _measurement_printer(settings: Settings) -> Printer:
-    """Return the printer of a run, series or drill. With ``--json`` no summary is read, so the log stays."""
+    """Return the printer of a run, series or drill. With ``--json`` no summary is printed, so it prints the log."""
     rounds = (settings.rounds or 0) if settings.traits.runs_fault_rounds else 0
     bar = ProgressBar(len(settings.scenario_names), rounds)
     return Printer(
@@ -84,7 +89,7 @@ class SessionTask(msgspec.Struct, frozen=True):
     """A command that runs on a session."""
 
     work: Callable[[Session], Awaitable[object]]
-    """Can detect an exit signal by `Session.stops.user_quit`."""
+    """Does the command's work. It can detect an exit signal by `Session.stops.user_quit`."""
     output: Callable[[Session], CommandOutput | None] = lambda session: None
     """Gives what is printed once the session is closed, and the verdict is final."""
 
@@ -111,12 +116,12 @@ def _handling_signals(session: Session, task: SessionTask, printer: Printer) -> 
             printer.print_last_line("; ".join(filter(None, left)))
 
     def leave(name: str) -> None:
-        # in the handler itself, since the loop may be busy
+        # This runs in the signal handler itself, because the event loop may be busy.
         nonlocal data_left
         repeated_signals.append(name)
         data_left = leftover_data_text(session.connection)
         session.abandon()
-        with contextlib.suppress(RuntimeError, errors.ConfmanTuiError):  # it may have interrupted the writing of a line
+        with contextlib.suppress(RuntimeError, errors.ConfmanTuiError):  # the signal may have interrupted a print
             if session.result.parts and session.is_open:
                 session.tree.add_finding(INTERRUPTION)
                 _print_result(session, task, printer)
@@ -148,7 +153,7 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
         with progress_without_blocking(), event_loop.supervising(session.fail):
             await _work_and_close(session, task, error_lines)
     finally:
-        # a signal is the only end of a watch without --for, and cuts nothing short
+        # A signal is the only way to end `watch` without --for, so there it is no interruption.
         is_open_ended = session.settings.traits.streams_events and session.settings.watch_s is None
         if session.was_ended_by_user and not is_open_ended:
             session.tree.add_finding(INTERRUPTION)
@@ -161,7 +166,7 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
             session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
             saved, report_lines = _save_and_report(session.settings, began, session.result)
             session.tree.conclude(saved)
-        # after the cluster's last events, which come until the session is closed
+        # These lines are printed last, because the cluster's events keep coming until the session is closed.
         for line in (*error_lines, *report_lines):
             printer.print_line(line)
     if session.was_ended_by_user:
@@ -362,7 +367,7 @@ def _run_until_signal(
 ) -> int:
     def stop(name: str) -> None:
         runner.stop(interrupted=True)
-        with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
+        with contextlib.suppress(RuntimeError):  # the signal may have interrupted a print
             printer.print_line(f"{name}: stopping, and keeping {what_is_kept} (repeat to quit immediately)")
 
     def leave(name: str) -> None:

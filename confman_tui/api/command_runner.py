@@ -163,7 +163,13 @@ def _is_cluster_defining_flag(flag: str) -> bool:
 
 
 def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
-    """Parse the flags as a command line. Settings without a flag (the password) go into the env ``variables``."""
+    """Parse the API's keyword arguments as a command line, so that both accept and reject the same values.
+
+    - A secret without a flag, such as the password, goes into the environment ``variables``.
+    - True becomes ``--name``. False becomes ``--name=no`` for a switch, and also for an unknown name, so that the
+      parser rejects the name. For a flag that takes a value, False means that the flag is not given.
+    - A list repeats a repeatable flag (``--name=a --name=b``), and is joined for any other flag (``--name=a,b``).
+    """
     words = list(COMMANDS[command].words)
     for name, value in flags.items():
         setting = _SETTING_BY_FLAG.get(name)

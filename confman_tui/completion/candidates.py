@@ -135,6 +135,12 @@ def _scenario_names(traits: CommandTraits) -> list[str]:
 
 
 def _arguments(line: ParsedCommandLine, typed: str) -> list[CompletionItem]:
+    """Return the candidates for a word that is neither a flag nor a flag's value.
+
+    ``line.words`` are such words before the cursor, without the command. So ``confman-tui runs <TAB>`` has none and
+    gets the actions of ``runs``, while ``confman-tui runs show <TAB>`` has one and gets the IDs of saved runs. ``help``
+    is not one of `SUBCOMMANDS`, so it is parsed as a word.
+    """
     traits = COMMANDS[line.command]
     has_command = line.command in SUBCOMMANDS
     if not has_command and not line.words:

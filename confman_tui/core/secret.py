@@ -28,7 +28,8 @@ _MIN_CHARS_WITHIN_WORDS = 6
 """A shorter secret is hidden only where it is a word of its own."""
 _MIN_DISTINCT_CHARS = 8
 _MAY_BE_OUR_TEXT = re.compile(r"[A-Za-z_ ]{1,15}|[\d.:,+eE -]{1,20}|confman[-_]tui|confman_dev_\w+")
-"""A word, a number, or one of the demo cluster's public keys: a result may contain these by chance."""
+"""A word, a number, or one of the demo cluster's public keys, such as ``password``, ``12345678`` or
+``confman_dev_abc123``: a result may contain these by chance."""
 
 
 class Secret(str):

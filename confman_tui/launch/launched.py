@@ -163,10 +163,21 @@ class LaunchedCluster(RelayedCluster):
         return True
 
     def _advance_hooks(self) -> bool:
-        """Start the commands that are due, and return whether all have succeeded."""
+        """Start the launch file's commands that are due, and return whether all have succeeded.
+
+        `_wait_until_ready` calls this again and again. ``setup`` runs once, when all nodes accept connections, and
+        ``after_start`` runs for each node. Their order depends on ``setup_needs_leader``:
+
+        - False, as for a ``setup`` that initializes the cluster: ``setup`` runs first, and ``after_start`` waits for
+          it.
+        - True, as for a ``setup`` that creates a token: ``after_start`` runs first, and ``setup`` waits for a leader.
+
+        An API key that ``setup`` leaves in its file is used from then on, also to ask whether the nodes are ready.
+        """
         urls, hooks = self._surviving_urls(), self._hooks
         is_setup_due = hooks.awaits_setup and all(map(accepts_connections, urls))
         is_setup_due = is_setup_due and (not self.spec.setup_needs_leader or super()._wait_until_ready(0.0))
+        # The checks above ran without the lock, so another thread may have stopped the cluster or started `setup`.
         with self._lock:
             if self._folder is None:
                 return False

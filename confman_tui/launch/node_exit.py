@@ -1,4 +1,8 @@
-"""Explains why a node's process ended, from its exit code and its log."""
+"""Explains why a node's process ended, from its exit code and its log.
+
+A launched node can be any program, so its log has no known format. The last line is often not the cause, but part of a
+stack trace or of a usage text.
+"""
 
 from __future__ import annotations
 
@@ -18,16 +22,23 @@ _LOG_TAIL_BYTES = 1024 * 1024
 """Go prints the stack of every goroutine after a fatal error."""
 MAX_MESSAGE_CHARS = 600
 _SIGNALS_FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
-"""A node's log does not explain these."""
+"""Another process sends these signals, so the node's log does not explain such an exit."""
 _USAGE = re.compile(r"(?i)\s*usage( of \S+)?:")
+"""The first line of a usage text, such as ``Usage: s [OPTIONS]``."""
 _COMPLAINT = re.compile(r"(?i)(==> )?([\w./-]+: )?(error:|flag (provided|needs)|(unknown|unrecognized|invalid) \w)")
+"""An error without a log level, such as ``flag provided but not defined: -x`` or
+``s: error: unrecognized arguments: --x``."""
 _NAMES_A_MISTAKE = re.compile(r"(?i)error|flag|option|argument|unknown|invalid|missing|required|expected|must|\bnot\b")
+"""Words that suggest that a line says why a usage text follows, as in ``Error: unknown flag: --x``."""
 _HINT = re.compile(
     r"(?i)\s*(note: .*backtrace|stack backtrace:|(for more information|try|run|see|use)\b.*(--help|\s-h)\b"
     r"|exit status \d+$|Node\.js v\d|[{}]$|\^+$|panic: \(\*logrus\.Entry\))"
 )
+"""A line that follows an error but names no cause, such as ``For more information, try '--help'.``, ``Node.js v20.1.0``
+or ``panic: (*logrus.Entry) 0xc000``."""
 _RUST_PANIC = re.compile(r"thread .* panicked at ")
 _TAKEN_PORT = re.compile(r"(?i)(address|port)\b.{0,40}\b(in use|already (taken|bound|allocated))|addr(ess)?_?in_?use")
+"""As in ``bind: address already in use`` or ``EADDRINUSE``."""
 _LAST_MESSAGES = 20
 HOW_TO_RESTART = "r in the dashboard, or the next start"
 
@@ -74,17 +85,27 @@ def _severity_of(line: str) -> LogLevel:
 
 
 def _is_logged(line: str) -> bool:
-    """Return whether a line after the beginning of a usage text is a message of its own."""
+    """Return whether a line after the beginning of a usage text is a message, and not a part of that text."""
     return bool(time_of(line) or (not line[0].isspace() and _severity_of(line) > LogLevel.DEBUG))
 
 
 def _messages(lines: list[str]) -> list[str]:
-    """Drop what can't name a cause, and join each error that ends in a colon with its next line."""
+    """Return the lines that can name a cause, with each error that ends in a colon joined to its next line.
+
+    Stack frames and hints are dropped. A usage text is dropped too, and the cause is found around it:
+
+    - Before it, as in Go: ``flag provided but not defined: -x``, then ``Usage:``.
+    - After it, as in Python: ``usage: s [-h]``, then ``s: error: unrecognized arguments: --x``.
+    - Nowhere: the first line of the usage text is kept, such as ``usage: server PORT``.
+
+    Rust prints ``thread 'main' panicked at a.rs:2:5:``, and ``no disk`` on the next line. These become one message.
+    """
     usage_at = next((at for at, line in enumerate(lines) if _USAGE.match(line)), len(lines))
     complaints = [line for line in lines[usage_at + 1 :] if _is_logged(line)]
     is_explained = complaints or any(_NAMES_A_MISTAKE.search(line) for line in lines[:usage_at][-2:])
     messages: list[str] = []
     for line in (*lines[: usage_at if is_explained else usage_at + 1], *complaints):
+        # Go lists several errors as "* invalid key x" after a tab, which looks like a stack frame.
         if _HINT.match(line) or (is_stack_frame(line) and not line.startswith("\t* ")):
             continue
         if (

@@ -197,7 +197,12 @@ class NodeProcesses:
             time.sleep(0.02)
 
     def _surviving_urls(self) -> list[str]:
-        """Return the URLs of the nodes that have not exited. Raises as `_wait_until_ready` does."""
+        """Return the URLs of the nodes that have not exited. Raises as `_wait_until_ready` does.
+
+        A node that exits while the cluster starts fails the start, with one exception: a demo node whose data is
+        damaged, while a majority is left. So three demo nodes start if one has damaged data, but not if two have. A
+        demo node's taken port is reported before any other exit.
+        """
         self._look_at_disk()
         with self._lock:
             ended = {node.url: code for node in self._nodes.values() if (code := node.exit_code) is not None}
@@ -263,7 +268,7 @@ class NodeProcesses:
         crashes = [(node, code) for node in unreported if (code := node.exit_code) is not None]
         for node, _ in crashes:
             node.exit_reported = True
-            self._end(node)  # what it started would keep its ports and files
+            self._end(node)  # the node's child processes would keep its ports and files
         found = self._unreported_crashes
         self._unreported_crashes = []
         kept = None
@@ -344,7 +349,8 @@ class NodeProcesses:
             node.process.end(0.0)
 
     def _name_of(self, node: str) -> str:
-        """Return what messages call a node: its URL only if the user knows its port."""
+        """Return what messages call a node: its URL if the user knows its port (given, or the default), else its
+        name."""
         return self._find_node(node).name if self._has_chosen_ports else node
 
     def _find_node(self, node: str) -> NodeProcess:

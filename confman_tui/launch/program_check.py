@@ -15,6 +15,7 @@ _FIRST_LINE_BYTES = 256
 _BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 _SHELL_BUILTINS = frozenset({"cd", "export", "source", ".", "set", "unset", "ulimit", "umask", "if", "for", "while"})
 _VARIABLE = re.compile(r"\$\{\w+\}|(?<![^=:/])\$[A-Z_]+\b")
+"""A shell's variable, such as ``${HOME}``, or ``$HOME`` at the start of a word or after =, : or /."""
 _WINDOWS_LINE_ENDS = "has Windows line ends (CRLF); convert it, for example with dos2unix"
 
 

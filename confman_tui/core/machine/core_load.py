@@ -28,8 +28,19 @@ class CoreLoad(msgspec.Struct, frozen=True):
         return sum(self.busy_by_core.values()) / len(self.busy_by_core)
 
     def divided(self, program: float, nodes: Mapping[frozenset[int], float], *, hides_nodes: bool) -> CpuUse:
-        """Divide the usable cores. ``nodes`` is the CPU use of the known local nodes by their affinity, in cores;
-        ``hides_nodes`` says that there are further ones. A user gets only what it must have used on those cores."""
+        """Divide the use of the usable cores between this program, the nodes and other programs. All values are in
+        cores.
+
+        ``program`` is this program's CPU use. ``nodes`` is that of the known local nodes, by their affinity.
+        ``hides_nodes`` says that there are further local nodes, whose use is not known.
+
+        The system tells how much a process used, but not on which cores. So the nodes and the other programs each get
+        only what they must have used on our cores, and the rest is `CpuUse.nodes_or_others`. Example: this program may
+        use only core 0, and uses 0.4 of it. Cores 0 to 2 are full, core 3 is idle, and the nodes use 2.0.
+
+        - If the nodes may not run on core 0, other programs used its remaining 0.6.
+        - If the nodes may run anywhere, their 2.0 may or may not lie on cores 1 and 2. So the 0.6 is not attributed.
+        """
         own = [busy for core, busy in self.busy_by_core.items() if core in self.own_cores] or [self.busy_share]
         used = sum(own)
         free = len(own) - used
@@ -39,6 +50,7 @@ class CoreLoad(msgspec.Struct, frozen=True):
             sum(cpu for cores, cpu in nodes.items() if cores <= self.own_cores), sum(nodes.values()) - elsewhere
         )
         under_quota = 0.0
+        # If the cgroup's quota leaves less room than the cores do, the quota is divided instead.
         if self.quota is not None and self.quota < len(own) and self.quota - self.cgroup < free:
             used = self.cgroup
             free = max(0.0, self.quota - used)

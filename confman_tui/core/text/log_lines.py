@@ -31,18 +31,25 @@ _LEVEL = re.compile(
     rf'(?i:(?:level|lvl|severity)"?[:=] ?"?({_WORDS})\b|^(?:==> )?({_WORDS})[: \t]|\[({_WORDS}) *\]'
     rf"|^\d\S*\t({_WORDS})\t)|\b({_WORDS.upper()})\b"
 )
+"""A level as a word, as in ``{"level":"info"``, ``Error: in use``, ``[ERROR] http:`` or ``[10:00:00 INF]``, or between
+tabs after the time. A word in small letters counts only in such a place, not within a sentence."""
 _LEVEL_LETTER = re.compile(r"([IWEF])\d{4} \d\d:\d\d:|[\d-]{10} [\d:.]+ ([DINWEC]) \| ")
-"""The beginning of a line of glog, and of etcd 3.4."""
+"""The beginning of a line of glog, ``E0102 15:04:05.000000 1 main.go:1] no disk``, and of etcd 3.4,
+``2026-01-01 00:00:00.000000 C | etcdmain: no disk``."""
 _PREFIX_CHARS = 120
 _TIMED_PREFIX = re.compile(
     r"^\s*\[?(?:(?:[A-Z][a-z]{2} +\d+|[\d/-]*)[T ]?\d\d:\d\d:\d\d[\d.,]*(?:Z|[+-][\d:]+)?|\d\d?:\d\d[AP]M)\]?[ \t]+"
     rf"(?:\[?(?:{_WORDS.upper()})\]?[ \t]+(?:\| )?|(?:{_WORDS})\t)?"
 )
+"""The time and the level before a message, as in ``2026/01/01 00:00:00 ERRO no disk`` or ``3:04PM TRC polled``."""
 _LOGRUS_PREFIX = re.compile(rf"(?:{_WORDS.upper()}) *\[[^\]]*\d[^\]]*\] ")
 """Such as ``ERRO[0000]``; the brackets hold the seconds since the start, or a time."""
 _TIME = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d[.,]\d+(?:Z|[+-]\d\d:?\d\d)?)")
+"""A date and a time with a fraction of a second, such as ``2026-12-31T07:00:00.100Z``."""
 _WHOLE_SECOND = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d(?:Z|[+-]\d\d:?\d\d)?)(?![.,]\d)")
+"""A date and a time without a fraction, as in ``raft2026/12/31 07:22:45 INFO:``."""
 _JSON_TIME_KEY = re.compile(r'[{,] ?"(?:@timestamp|timestamp|ts|time)": ?')
+"""What precedes the time in a JSON line such as ``{"level":"warn","ts":"2026-12-26T11:54:58.5Z"}``."""
 _EPOCH_SECONDS = re.compile(r"\d{10}\.\d+")
 _LEADING_TIME = re.compile(
     r'^(\s*(?:\[|raft|[IWEF]|(?:level=\w+ )?(?:time|ts|t)="?|[A-Z]{4} *\[)?)'
@@ -60,16 +67,28 @@ _COLLECTOR_PREFIX = re.compile(
     r'| {4}(?=\{"@)'  # Consul indents its JSON
     r"){1,3}"
 )
+"""What log collectors put before a server's line, up to three in a row:
+
+- ``etcd1-1  | {"level":"info"}``
+- ``[pod/etcd-0/etcd] {"level":"info"}``
+- ``Dec 31 07:22:47 db1 etcd[812]: raft2026/12/31 07:22:47 INFO:``
+- ``2026-12-31T07:22:47.672000000Z stderr F {"level":"info"}``
+- ``2026-12-31T07:22:47.672000000Z {"level":"info"}``
+"""
 ZONE_STEP_S = 900.0
 """Time zones differ by multiples of this."""
 _LOGGER_NAME = re.compile(r"^[\w./]+: ")
 _EXCEPTION = re.compile(
     r"(Unhandled exception\. |Exception in thread .*? )?[\w.`+]*(Exception|Error)\b( \(\w+\))?(:|$)"
 )
+"""Such as ``KeyError: 'term'`` or ``Unhandled exception. System.OutOfMemoryException: no``."""
 _STACK_FRAME = re.compile(
     r"\s+(at |File \"|--- |\.\.\. \d+ more|\d+: )|\t|goroutine \d|created by |\[signal |Traceback \(|[\w./*()-]+\(.*\)$"
 )
+"""Such as ``   at System.Net.Socket.ConnectAsync()``, ``goroutine 1 [running]:``, or any line after a tab."""
 _CONTROL_CHARACTERS = re.compile(r"\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e]")
+"""A terminal's escape sequence, such as ESC[31m for red; a control character other than a tab; or one of Unicode's line
+separators and marks that override the direction of text."""
 
 
 def printable(line: str) -> str:
@@ -114,7 +133,7 @@ def without_time(line: str) -> str:
 
 
 def _start_of_time(line: str) -> int:
-    """A JSON line can have its time anywhere: HashiCorp's logger sorts the keys."""
+    """Return where the time of a JSON line begins, or else 0. It can be anywhere: HashiCorp's logger sorts the keys."""
     found = _JSON_TIME_KEY.search(line) if line.startswith("{") else None
     return found.end() if found else 0
 

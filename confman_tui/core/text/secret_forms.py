@@ -24,6 +24,7 @@ _PASSWORD_NAME = re.compile(rf"(?i){_PASSWORD}")
 _SECRET_NAME = re.compile(
     rf"(?i){_PASSWORD}|token|secret|credential|key(?![a-z])|(?:api|unseal).?keys|auth(?![a-z])|authorization|encrypt$"
 )
+"""Names such as ``DB_PASSWORD``, ``--api-key`` or ``VAULT_TOKEN``, but not keyspace or author."""
 _SETTING_NAME = re.compile(
     r"(?:[_.:-]|(?<=[a-z])(?=[A-Z]))(?i:ttl|timeout|interval|lifetime|expiry|duration"
     r"|period|seconds|secs|minutes|ms|size|length|bytes|bits|count|limit|cost|rounds|enabled?|disabled?|required|type"
@@ -32,7 +33,7 @@ _SETTING_NAME = re.compile(
 """Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which only say how credentials or keys are handled. etcd's
 ``initial-cluster-token`` is no secret either: it names the cluster, and the members' names often contain it."""
 _LOGIN_NAME = re.compile(r"(?i)(?:^|[_.-])(?:u|user)$")
-"""The value of these may be ``name:password``."""
+"""Names such as ``--user`` and ``-u``, whose value may be a name, a colon and a password."""
 
 _NAMED = re.compile(
     r"""(?<![\w./-])(?:(?P<flag>--?[\w.-]++)[ \t]++(?![-=:])"""
@@ -46,14 +47,20 @@ _VALUE = re.compile(
     r"""(?i:(?:bearer|basic)[ ])?+(?:"(?P<double>(?:[^"\\\n]|\\.){1,4096}+)"|'(?P<single>[^'\n]{1,4096}+)'"""
     r"""|[{\[](?P<block>[^{}\[\]]{1,4096}+)[}\]]|(?P<bare>(?![{\[])(?:[^\s"'<;]|;(?![\w .-]{1,40}=)){1,4096}+))"""
 )
+"""The value after a `_NAMED`: ``"two words"``, ``'two words'``, a block such as ``["a", "b"]``, or a bare word, as in
+``Bearer abc``. A bare word ends before the next setting of a connection string."""
 _QUOTED_ITEM = re.compile(r'"([^"\n]*+)"(\s*+[:=])?')
+"""A string in a block, with the colon or equals sign after it if it is a key, as in ``"agent": "abc"``."""
 _WHOLE_WORD = re.compile(r"(?:--?|/)?(?P<name>[\w.-]++(?:(?::[\w.-]++){1,8}+(?==))?+)[=:](?P<value>.+)", re.DOTALL)
+"""A word of a command that has both name and value, such as ``--token=abc`` or ``BlobStore:ClusterToken=abc``."""
 _NEXT_SETTING = re.compile(r";[\w .-]{1,40}=")
 """Tells a connection string from a password with a semicolon."""
 _LOGIN_IN_URL = re.compile(r"://(?P<url>[^\s/]{1,4096})@|(?<![^\s=\"'])(?P<dsn>[\w.-]++:\S{1,256}?)@(?:tcp|unix)\(")
+"""The login in ``postgres://app:SECRET@db/app``, or in a DSN such as ``app:SECRET@tcp(db:3306)/app``."""
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----([^-]++)")
 _CONFMAN_API_KEY = re.compile(r"\bconfman_(?!tui)[A-Za-z0-9]++_\w+")
 _NO_SECRET = re.compile(r"(?i)true|false|none|null|enabled|disabled|\$\{?\w+\}?|\S+\.(?:pem|key|crt)")
+"""Values that are no secret whatever their name is, such as ``true``, ``${TOKEN}`` or ``server.key``."""
 _MAX_LOGIN_CHARS = 200
 _MIN_TOKEN_AS_USER_CHARS = 16
 _MIN_PASSWORD_CHARS = 4

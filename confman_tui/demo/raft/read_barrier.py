@@ -98,7 +98,17 @@ class ReadBarrier:
             self._raft.schedule_tick()
 
     def after_tick(self) -> None:
-        """Unblock the reads that can be served after a Raft tick."""
+        """Unblock the reads that can be served after a Raft tick.
+
+        A read waits for one of three things:
+
+        - On the leader, for its lease. The followers' requests for the commit index wait for the lease too.
+        - On a follower, first for the leader's commit index. If the follower loses its leader meanwhile, the read goes
+          ahead with the node's current data, as on Confman.
+        - Then for that index to be applied: if the leader has named 42, until the follower has applied entry 42.
+
+        A read that has run into `RPC_TIMEOUT_S` is already done, and is only removed here.
+        """
         if self._awaiting_lease or self._follower_requests:
             self._serve_leader_reads()
         if self._awaiting_apply:

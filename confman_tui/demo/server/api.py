@@ -48,6 +48,8 @@ class Api:
         )
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Route an ASGI request, and add the headers that every response has: the request's correlation ID or a new one
+        and, if the request names an origin, the CORS header."""
         if scope["type"] != "http":
             return
         path = dotnet.decoded_path(scope["raw_path"].decode("latin-1"))

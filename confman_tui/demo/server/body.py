@@ -7,6 +7,7 @@ import re
 from typing import Any, NamedTuple
 
 JSON_CONTENT_TYPE = re.compile(r"\s*(application/json|text/json|application/[^;\s]+\+json)\s*(;|$)", re.IGNORECASE)
+"""Such as ``application/json; charset=utf-8`` or ``application/problem+json``."""
 
 _NO_REQUEST_ERROR = {"request": ["The request field is required."]}
 _JSON_STRING_PATTERN = r'"(?:[^"\\]|\\.)*"'

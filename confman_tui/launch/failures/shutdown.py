@@ -18,15 +18,19 @@ from confman_tui.launch.failures.orphans import adopt_orphans, reap_orphans
 from confman_tui.launch.node_exit import MAX_MESSAGE_CHARS, log_tail, short_exit_reason
 
 _PROGRAM_ERRORS = (signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGTRAP)
-"""A node's processes may end each other with other signals."""
+"""The signals that count as a crash of a node's child process. Other signals don't, because a node's processes may end
+each other with them."""
 _OF_A_RUNTIME = re.compile(
     r"thread .* panicked at |Unhandled exception\. |Exception in thread \"main\"|terminate called |SIG(SEGV|ABRT|BUS): "
     r"|==\d+==ERROR: AddressSanitizer|# A fatal error has been detected"
     r"|(.*: +\d+ )?(Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)( +\(core|  |$)"
 )
-"""How Rust, .NET, Java, C++ and Go report a crash, and how a shell reports that of its child."""
+"""How Rust, .NET, Java, C++ and Go report a crash, such as ``thread 'main' panicked at src/log.rs:3:5:``, and how a
+shell reports that of its child: ``node.sh: line 3:  4711 Segmentation fault      (core dumped) ./server``."""
 _FATAL_WITHOUT_LEVEL = re.compile(r"(?i)(\S*[\d:\]]Z? ){0,3}(panic|fatal|fatal error): ")
+"""Such as ``2026/01/02 10:00:00 panic: nil map``."""
 _ORDINARY_SENTENCE = re.compile(r"[Cc]ritical \w|[Pp]anic (handler|hook|recovery)")
+"""A line whose first word only looks like a fatal level, such as ``critical section left``."""
 
 
 class Shutdown:

@@ -1,4 +1,9 @@
-"""One connection through the relay. A cut link buffers its bytes, as TCP does while packets are dropped."""
+"""One connection through the relay. A cut link buffers its bytes, as TCP does while packets are dropped.
+
+The relay is a proxy between the nodes of a local cluster, which can cut or delay the link between two nodes. The
+*caller* opens a connection, and the *callee* is the node that it wants to reach. The relay has a socket with each of
+them (`_Side`): the *near* side with the caller, and the *far* side with the callee.
+"""
 
 from __future__ import annotations
 
@@ -169,7 +174,14 @@ class _Side(asyncio.Protocol):
         self.other.forward()
 
     def forward(self) -> None:
-        """Send the other end what has been delayed for long enough, and set a timer for the rest."""
+        """Send the other end what has been delayed for long enough, and set a timer for the rest.
+
+        Nothing is sent while the link is cut, the other end is not connected, or its socket is congested. This method
+        is called again when such a state ends, so only a delay needs the timer.
+
+        The end of the stream is passed on like a last chunk, after all data and with the same delay. Otherwise a node
+        that responds and closes at once would lose its response on a delayed link.
+        """
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
