@@ -1,4 +1,8 @@
-"""Builds the pages of a whole command. Whatever they show, they begin with the command's verdict and what failed."""
+"""Builds the pages of a whole command. Whatever they show, they begin with the command's verdict and what failed.
+
+A command's *parts* are what it ran, such as scenarios, drills and series. Its *own findings* belong to no part. They
+count for the verdict too, so a page of parts that all passed must not simply begin with "passed".
+"""
 
 from __future__ import annotations
 
@@ -46,8 +50,15 @@ def _marked(page: ResultPage, mark: str) -> ResultPage:
 def led_by_verdict(
     command: CommandResult, pages: Sequence[ResultPage], absent: Sequence[Part] = ()
 ) -> list[ResultPage]:
-    """Return the pages of the command's parts with the command's verdict and own findings: on the only page, or on one
-    before them. ``absent`` are the parts that the pages don't show."""
+    """Return the pages of the command's parts, beginning with the command's verdict and its own findings.
+
+    ``absent`` are the parts that the pages don't show. There are three situations:
+
+    - One page shows everything. The command's own findings are added to that page, and may change its badge.
+    - Nothing is to be said: the verdict has no reason, and the command has no remark. The pages stay as they are.
+    - Otherwise a "Verdict" page goes in front. If a scenario passes and the drill after it fails, the first page alone
+      would read as a pass. The verdict page also has the failures of the ``absent`` parts, which no other page shows.
+    """
     own = command.findings_outside_parts
     reasons = [*CommandResult(tuple(absent)).verdict.failures, *reasons_of(own)]
     names = NodeNames({**names_of(command.runs).by_url, **command.node_names})

@@ -97,7 +97,11 @@ def stall_lead(results: Sequence[AnyResult]) -> tuple[Phrase, ...]:
 
 
 def _stall_first(phrases: Sequence[Phrase], tiles: Sequence[Tile], lead: Sequence[Phrase]) -> tuple[Phrase, ...]:
-    """Put the stall in front if it is the ``lead``: as its tile words it, unless that has only the measured time."""
+    """Return the phrases with the client stall in front, if the stall is the ``lead``.
+
+    The stall tile's phrase is used if it is about the same stall. The tile covers only the measured time, so for a
+    stall in the warm-up, the lead itself is used.
+    """
     if not lead:
         return tuple(phrases)
     (stall,) = lead
@@ -285,8 +289,11 @@ def _drill_headline(drill: DrillResult) -> Headline:
 
 
 def _downtime_of_rounds(drill: DrillResult) -> Iterator[Phrase]:
-    """Yield the median write downtime of the checked rounds or, for a rolling restart, their total. Without any in the
-    rounds, that is said only if the load met none outside them either."""
+    """Yield the median write downtime of the checked rounds or, for a rolling restart, their total.
+
+    If no round had any downtime, the load may still have met an outage outside the rounds. The downtime tile knows of
+    that, so we yield its phrase instead of claiming "no write downtime".
+    """
     downtimes_s = downtimes(drill.rounds)
     if not downtimes_s:
         return
@@ -427,7 +434,15 @@ def _election_cause_text(election: Election) -> str:
 
 
 def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[Phrase]:
-    """Yield the failed checks that neither the verdict's main reason nor a tile names, and that follow from none."""
+    """Yield a phrase for each failed check that the headline does not name elsewhere.
+
+    The badge already has the verdict's main reason, and a tile has the lost writes. A check that failed only as a
+    consequence of another, as after a crash, is left out too.
+
+    Reads that are not linearizable are an exception. They get a phrase even without an exit code, and even as the main
+    reason, because the phrase adds whether the system promises linearizable reads. It is dropped only if that is
+    unknown and the badge says the rest.
+    """
     consequences = [reason.finding.check for reason in verdict.reasons if reason.cause is not None]
     for finding in findings_of(*results):
         is_main_reason = bool(finding.brief) and finding.brief == verdict.main_reason

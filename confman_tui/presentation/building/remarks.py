@@ -7,7 +7,7 @@ of others. They become remarks in two steps:
    other finding becomes a note or a passed check. So a new check or reason needs no change here.
 2. `remark_fields` merges what several runs have in common, and sorts the remarks into the fields of a page.
 
-On a page, "warnings" also include failures and inconclusive checks. A remark's ``where`` names the runs that it is of.
+On a page, "warnings" also include failures and inconclusive checks. A remark's ``where`` names the runs that have it.
 """
 
 from __future__ import annotations
@@ -56,24 +56,26 @@ _MAX_PLACES_WIDTH = 24
 _MAX_REDIRECTED_SHARE = 0.1
 _PACED_WRITE_SCENARIOS = ("write-1u", "write-10u")
 _OBSERVING_CHECKS = (DOWNTIME, FAULTS_CHECK_NAME)
-"""Their notes add to what the page shows. Those of any other check may limit what its pass is worth."""
+"""The notes of these checks only add information. A note of any other check may limit what its pass is worth."""
 
 
 class RemarkContext(msgspec.Struct, frozen=True):
-    """What findings are worded with."""
+    """What is needed to put findings into words."""
 
     names: NodeNames = NO_NAMES
     runs: Sequence[ScenarioResult] = ()
     """The runs that advice may refer to."""
     results: Sequence[AnyResult] = ()
-    """The results whose counts the findings are of."""
+    """The results that the findings belong to, which supply the counts in their texts."""
 
 
 def remarks_of(
     reasons: Sequence[VerdictReason], findings: Iterable[Finding], context: RemarkContext, *, with_parts: bool = False
 ) -> list[Remark]:
-    """Return a warning for each reason, and a note or passed check for each of ``findings`` that is none.
-    ``with_parts``: each warning names the part that has it."""
+    """Return a warning for each reason, and a note or passed check for each other one of ``findings``.
+
+    ``with_parts``: each warning names the part of the command that has it, such as a scenario.
+    """
     remarks = [
         _reason_remark(reason, consequences, context, with_part=with_parts)
         for reason, consequences in _causes_with_consequences(reasons)
@@ -120,8 +122,13 @@ def _severity_rank(status: Status) -> int:
 
 
 def _with_each_warning_once(remarks: Sequence[Remark], all_runs: Sequence[str]) -> Iterator[Remark]:
-    """Merge the remarks of several runs that have the same label, if one of them is a warning. The merged warning takes
-    the place of the first. Failures have no label, so they are never merged here."""
+    """Merge the remarks of several runs that have the same label, if one of them is a warning.
+
+    A label is a warning without its numbers. If three trials of a capacity search each warn of a busy machine, with
+    different numbers, the page has one warning that names all three. It takes the place of the first. A run that has
+    the label only as a note is mentioned in that warning's evidence. Failures have no label, so they are never merged
+    here.
+    """
     for remark in remarks:
         if not (remark.label and remark.where):
             yield remark
@@ -193,7 +200,7 @@ def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
 
 
 def _causes_with_consequences(reasons: Sequence[VerdictReason]) -> Iterator[tuple[VerdictReason, list[VerdictReason]]]:
-    """Yield each reason that follows from none of the others, with those that follow from it."""
+    """Yield each reason that is no consequence of another, together with its own consequences."""
     by_identity = {(reason.part, reason.finding.identity): reason for reason in reasons}
 
     def first_cause(reason: VerdictReason) -> VerdictReason:
@@ -242,7 +249,12 @@ def _brief_evidence_lines(finding: Finding) -> int:
 def _reason_remark(
     reason: VerdictReason, consequences: Sequence[VerdictReason], context: RemarkContext, *, with_part: bool
 ) -> Remark:
-    """Return the remark on a reason, which is as severe as the worst of it and its consequences."""
+    """Return the remark on a reason, which is as severe as the worst of the reason and its ``consequences``.
+
+    The consequences get no remark of their own. So if a mere warning has caused a failure, its remark is shown as
+    failed. Only a warning gets a short form and a label, by which it is folded and merged with other runs' warnings: a
+    failure is never folded. The nodes' states are added only if it is clear from which run to take them.
+    """
     finding = reason.finding
     statuses = [_status_of(related.code) for related in (reason, *consequences)]
     status = min(statuses, key=_severity_rank)
@@ -284,13 +296,16 @@ def _nodes_left_down(finding: Finding) -> frozenset[str]:
 
 
 def without_past_absences(of_runs: Iterable[Remark], of_command: Sequence[Remark]) -> list[Remark]:
-    """Leave out that a run ended with a node down, if the command says that it is down still, and how to start it."""
+    """Return the runs' remarks without "a node was left down", if a remark of the command says so of the same nodes.
+
+    The command's remark is the later one: it says that the nodes are still down, and how to start them.
+    """
     still_down = frozenset[str]().union(*(remark.nodes_left_down for remark in of_command))
     return [remark for remark in of_runs if not (remark.nodes_left_down and remark.nodes_left_down <= still_down)]
 
 
 def _short_cause(finding: Finding, status: Status, names: NodeNames) -> str:
-    """A warning's single short sentence stands by itself; anything else needs the name of its check."""
+    """Return the finding's short text, with its check's name unless it is a warning with a single statement."""
     short = short_finding_text(finding, names)
     if not short or (status == "warning" and len(finding.statements) == 1):
         return short
@@ -338,14 +353,17 @@ def pace_remarks(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) 
 
 
 def _pace_advice(run: ScenarioResult) -> str:
-    """Who times a number of writes wants them without pauses, and not a search for the highest rate."""
+    """Return the advice on a throughput that the load's own pace has set.
+
+    A user who times a fixed number of writes wants them without think time, and not a search for the highest rate.
+    """
     if run.count is not None and run.rate is None and run.catalogue_name in _PACED_WRITE_SCENARIOS:
         return f"`--scenario write-stress-10u --users {run.users}` has none"
     return CAPACITY_ADVICE
 
 
 def redirect_remarks(results: Sequence[ScenarioResult]) -> Iterator[Remark]:
-    """Yield one note on the locustfile runs with many redirects, as those have that are meant for the leader."""
+    """Yield one note on the locustfile runs with many redirects, as when requests for the leader go to followers."""
     runs = []
     for result in results:
         runs += [run for run in runs_in(result) if _is_often_redirected_locustfile(run)]

@@ -1,4 +1,7 @@
-"""Builds the page of a watch, and of a saved run: that of the live result, with its graphs over time and its set-up."""
+"""Builds the page of a saved run, and of a *watch*: read-only monitoring of a cluster, without load.
+
+A saved run's page is the page that the run showed when it ended, with graphs over time and tables of its set-up added.
+"""
 
 from __future__ import annotations
 
@@ -67,7 +70,7 @@ def ended_watch_page(outcome: WatchOutcome) -> ResultPage:
 
 
 def command_of(runs: Sequence[RunData]) -> CommandResult:
-    """Return the root over saved runs: it holds them, and the findings of the commands that ended with them."""
+    """Return saved runs as one `CommandResult`, with the findings of the commands that ended with these runs."""
     return CommandResult(
         tuple(data.final_result or data for data in runs),
         tuple(finding for data in runs for finding in data.command_findings),
@@ -88,6 +91,12 @@ def suite_page(suite_id: str, command: CommandResult) -> ResultPage:
 
 
 def saved_page(data: RunData) -> ResultPage:
+    """Build the page of a saved run of any kind.
+
+    A scenario's result has its outages and incidents. Without such a result, we rebuild them from the recorded events.
+    A watch or an aborted run has no final result at all, so its elections and its list of events come from the
+    recording too. A watch's page already has the health tables, and any other page gets them here.
+    """
     result = data.result
     events = data.run_timeline
     outages = result.outages if result is not None else _recorded_outages(data)

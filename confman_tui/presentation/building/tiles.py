@@ -197,7 +197,15 @@ def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
 
 
 def _drill_downtime_tile(drill: DrillResult, outages: Sequence[Outage]) -> Tile:
-    """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
+    """Return the tile with the checked rounds' longest write downtime or, for a rolling restart, their total.
+
+    ``outages`` are all that the drill's load met, also between the rounds. If one is longer than the rounds' number
+    beyond both margins of error, the tile shows the longest outage instead.
+
+    The tile says that there was no downtime only if that is proven: every round was checked, the downtime check did not
+    fail, and the downtime is no lower bound. If one round of three is inconclusive and two had none, it is not
+    measured.
+    """
     round_downtimes = measured_downtimes(drill.rounds)
     failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"

@@ -129,7 +129,10 @@ def node_lane(election: Election, node: str, label: str, start_s: float, end_s: 
 
 
 def _noticing_from_loss(election: Election, changes: list[_StateChange]) -> list[_StateChange]:
-    """Show a plain follower for as long as there was nothing to notice: before the loss, or if the leader stayed."""
+    """Return the changes with "has not noticed yet" shown only from the loss of the leader on.
+
+    Before the loss, or if the leader stayed, there is nothing to notice, so the node is a plain follower.
+    """
     lost_s = 0.0 if election.fault is not None else election.lost_s or 0.0
     if is_only_stall(election):
         lost_s = inf
@@ -164,8 +167,11 @@ def _from_first_write(election: Election, first_write_s: float) -> list[tuple[fl
 
 
 def stall_end_s(election: Election) -> float | None:
-    """Return when the election's client stall ended; None unless that was clearly after the first write. That write may
-    be the probe's, while the users still wait. Their stall began with the write downtime."""
+    """Return when the election's client stall ended; None unless that was clearly after the first write.
+
+    The first write may be one of the monitoring's probe writes, while the users still wait. We take their stall to have
+    begun with the write downtime.
+    """
     if election.first_write_s is None or not election.stalled_users:
         return None
     remaining_s = (election.own_stall_s or 0.0) - (election.without_writes_s or election.first_write_s)
@@ -175,7 +181,15 @@ def stall_end_s(election: Election) -> float | None:
 def with_present_state(
     lane: ElectionLane, election: Election, view: ClusterView | None, open_downtime: WriteWindow | None
 ) -> ElectionLane:
-    """Fill a lane of an ongoing election that no event has said anything about, from the latest polls and writes."""
+    """Return an ongoing election's lane, filled from the latest polls and writes if it is unknown throughout.
+
+    Events record changes, so a node that has not changed yet has none. Two things are known all the same:
+
+    - A follower whose latest poll still names the old leader has not noticed the loss yet. Any other node stays
+      unknown, such as one that throttles the polls.
+    - ``open_downtime``, the write downtime that is going on, says since when writes have failed. They are shown to
+      succeed before that, unless no write was attempted then and the start is only the time of a poll.
+    """
     span, *others = lane.spans
     if others or span.state is not LaneState.UNKNOWN:
         return lane
@@ -262,6 +276,12 @@ class _NodeStatus(msgspec.Struct):
 
 
 def _initial_status(election: Election, node: str, events: Sequence[ElectionEvent]) -> _NodeStatus:
+    """Return the node's status before its first event, which we infer from the election and from later events.
+
+    Most nodes followed the old leader. The exceptions were already away when the election began. If a node's first
+    event is its restart, it must have been down, and if it is resumed, it must have been paused. A node that comes
+    back, or whose links are healed, was not known to follow anyone, so it begins as unknown.
+    """
     first = events[0]
     if node == election.old_leader:
         return _NodeStatus(LaneState.LEADER)

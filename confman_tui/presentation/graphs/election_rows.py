@@ -1,4 +1,8 @@
-"""The list of an election's events. It has every time that the picture's title and phases leave out."""
+"""Builds the list of events in an election's picture, with a row for each.
+
+The list also has the measured times that are no recorded event, such as the start of the write downtime. So it has
+every time that the picture's title and phases leave out.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,7 @@ class ElectionRow(msgspec.Struct, frozen=True):
 
     time: str
     node: str
-    """Empty for what the writes have shown."""
+    """Empty for a row about the writes, which belongs to no node."""
     glyph: str
     """Empty if the event has no mark."""
     text: str
@@ -34,7 +38,7 @@ class ElectionRow(msgspec.Struct, frozen=True):
 
 
 def election_rows(shown: Election, name_of: NodeNames) -> list[ElectionRow]:
-    """Return a row for each event of an election `with_shown_events`, and between them those of its other times."""
+    """Return a row for each event and for each other measured time, in order. ``shown`` is from `with_shown_events`."""
     rows = [_event_row(event, shown, name_of) for event in shown.events]
     added = [_event_row(event, shown, name_of) for event in _steps_without_event(shown)]
     for row in (*added, *_rows_on_writes(shown)):
@@ -68,6 +72,11 @@ def _steps_without_event(election: Election) -> Iterator[ElectionEvent]:
 
 
 def _rows_on_writes(election: Election) -> Iterator[ElectionRow]:
+    """Yield rows for the start of the write downtime and for the recovery of throughput, if their times are unusual.
+
+    The downtime usually begins at 0 s, and throughput is usually back within `_USUAL_RAMP_S` of the first write. If
+    throughput was not seen to come back, only a lower bound is known, and the row says "not yet".
+    """
     if (start_s := downtime_start_s(election)) is not None:
         yield _row_on_writes(start_s, "write downtime begins about now")
     usual_s = (election.first_write_s or 0.0) + _USUAL_RAMP_S
@@ -80,6 +89,9 @@ def _rows_on_writes(election: Election) -> Iterator[ElectionRow]:
 
 
 def _row_on_writes(at_s: float, text: str) -> ElectionRow:
-    """Such a time is no recorded event. Like the first write, it belongs to the lane of writes and has no mark."""
+    """Return a row for a time that is no recorded event.
+
+    The row gets a stand-in ``FIRST_WRITE`` event, because that kind also belongs to the lane of writes and has no mark.
+    """
     event = ElectionEvent(at_s, None, ElectionEventKind.FIRST_WRITE, EventSource.WRITE)
     return ElectionRow(f"{at_s:z.2f} s", node="", glyph="", text=text, source=event.source.value, line="", event=event)

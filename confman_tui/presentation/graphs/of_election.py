@@ -1,4 +1,12 @@
-"""The picture of one election, which the TUI's view and the HTML report lay out."""
+"""Builds the picture of one election, which the TUI's election view and the HTML report lay out.
+
+A picture has a title, a few sentences, *lanes* and *rows*. A lane is a bar over time that shows the states of one node,
+or of the writes (`election_lanes`). The rows list the same events as text (`election_rows`).
+
+*Write downtime* is the time in which no write was acknowledged. A *client stall* is the longest time that one user went
+without a successful request. A *leader stall* is recorded like an election, but no election was seen: the leader only
+seemed lost for a while.
+"""
 
 from __future__ import annotations
 
@@ -66,7 +74,7 @@ class ElectionPicture:
     phases: tuple[ElectionPhase, ...]
     rows: tuple[ElectionRow, ...]
     unusual_lines: tuple[str, ...] = ()
-    """They hold servers' text."""
+    """The unusual log lines of the diagnosis. They contain text from the servers."""
 
     @property
     def legend_states(self) -> tuple[LaneState, ...]:
@@ -88,7 +96,10 @@ class ElectionPicture:
 
 
 def number_and_count(elections: Sequence[Election], index: int) -> tuple[int, int]:
-    """Return the position of one election, from 1, and how many there are. Mere stalls are counted apart."""
+    """Return the position of one election, from 1, and how many there are.
+
+    Leader stalls are numbered separately, so that they don't count as elections.
+    """
     is_alike = [is_only_stall(election) == is_only_stall(elections[index]) for election in elections]
     return sum(is_alike[: index + 1]), sum(is_alike)
 
@@ -96,7 +107,15 @@ def number_and_count(elections: Sequence[Election], index: int) -> tuple[int, in
 def election_picture(
     election: Election, number: int, count: int, name_of: NodeNames, now: float | None = None
 ) -> ElectionPicture:
-    """Return the picture of election ``number`` (from 1) of ``count``. ``now`` (epoch seconds) marks an ongoing one."""
+    """Return the picture of election ``number`` (from 1) of ``count``. ``now`` (epoch seconds) marks an ongoing one.
+
+    The title usually names the leaders, the terms and the write downtime. Two situations change that:
+
+    - Users waited much longer than the write downtime: on etcd, they may wait 7 s after a downtime of 1.3 s. The stall
+      is then what clients felt, so it comes first in the title, and stalled writes begin the explanation. The time axis
+      and the lane of writes reach to the stall's end, while the nodes' lanes end with the election's events.
+    - The whole cluster was restarted. The title then says only that, and which node leads in which term.
+    """
     elapsed_s = None if now is None else max(0.0, now - election.origin)
     shown = with_shown_events(election)
     start_s, events_end_s = _time_range(shown, elapsed_s)
@@ -141,7 +160,10 @@ def phase_text(phase: ElectionPhase) -> str:
 
 
 def _with_marks_pointing_at(rows: Sequence[ElectionRow], lane: ElectionLane, shown: Election) -> ElectionLane:
-    """Turn each mark's index among the events into that among the rows, which have other times between them."""
+    """Return the lane with each mark's ``row`` as an index into ``rows``, instead of into the election's events.
+
+    The two differ because ``rows`` also has times that are no event, such as the start of the write downtime.
+    """
     row_of_event = {id(row.event): index for index, row in enumerate(rows)}
     marks = (msgspec.structs.replace(mark, row=row_of_event[id(shown.events[mark.row])]) for mark in lane.marks)
     return replace(lane, marks=tuple(marks))
@@ -212,6 +234,14 @@ def _stalled_writes_sentence(election: Election, name_of: NodeNames) -> str:
 
 
 def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
+    """Yield the picture's notes, the most important first.
+
+    The diagnosis's evidence is left out if the cause is plain (an injected fault or a restart), or if no cause was
+    found.
+
+    A stall gets a note only where the title has none. Either the stall merely overlaps this election, and so is not its
+    cost, or the stall is too small for the title, or not measured yet, although some writes were stalled.
+    """
     diagnosis = election.diagnosis
     if (
         diagnosis is not None

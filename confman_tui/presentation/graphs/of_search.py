@@ -1,4 +1,7 @@
-"""Builds the graph of a capacity search that is still running."""
+"""Builds the dashboard's graph of a capacity search that is still running.
+
+The search runs *trials* at fixed rates to find the highest rate at which a latency, such as p99, stays within a limit.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,12 @@ _MAX_LINEAR_LIMITS = 3
 
 
 def search_graph(series: RunSeries, capacity: Capacity, limit_us: float) -> Graph:
-    """Return the limited latency of each finished trial against its rate, the limit, and the running trial's rate."""
+    """Return a graph of each finished trial's latency against its rate, with the limit and the running trial's rate.
+
+    The latency is the one that the limit applies to, which is a trial's first threshold. A trial that failed while the
+    load generator or this machine was saturated is drawn as inconclusive, since the cluster may not have been the
+    limit. A void trial (stopped, or with an injected fault) says nothing about its rate, and is left out.
+    """
     sustained: list[Point] = []
     failed: list[Point] = []
     inconclusive: list[Point] = []

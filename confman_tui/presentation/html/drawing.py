@@ -215,6 +215,12 @@ def _draw_band_label(mark: Mark, x: Axis, y: float) -> Markup | None:
 
 
 def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
+    """Yield the SVG elements of one line, which may also be an area, dots, crosses, ranges or bars.
+
+    An area is a filled shape with an ordinary line on top. A tooltip needs an element of its own, so each point with a
+    tooltip gets a circle. For dots with tooltips, these circles are the dots.
+    """
+
     def in_plot(point: Point) -> Point:
         x, y = point
         return graph.x.position(x) * WIDTH, height * (1 - graph.y.position(y))

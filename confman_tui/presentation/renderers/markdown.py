@@ -32,6 +32,7 @@ _EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "pl
 _SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±×≥µ·→–…✓✔✖◀-")
 """Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
 _PLAIN_COMMAND = re.compile(r"(`[\w ,.:/='-]+`)")
+"""A command in backticks whose characters need no escaping, such as `confman-tui status`."""
 _REST_IN = "--format html"
 """Where the reader finds what was cut off here."""
 

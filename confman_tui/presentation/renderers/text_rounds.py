@@ -44,7 +44,13 @@ def round_lines(table: Table, bars: RoundBars, width: int) -> list[StyledLine]:
 
 
 def _lines_with_bars(table: Table, texts: list[str], bars: RoundBars, width: int) -> list[StyledLine]:
-    """Add a bar to each of ``texts``, the table's lines. The phases' seconds follow if the bars can spare the room."""
+    """Add a bar to each of ``texts``, the table's lines, and a legend below them.
+
+    A bar is followed by its phases' seconds, such as ``1.74 + 0.01 + 0.07``, if that leaves the bars twice their
+    minimum width. Otherwise it is followed only by its remark on a missing phase, if it has one; the seconds show that
+    as ``?``. A round without phases has a remark in place of its bar, such as ``no election``. Rows of statistics get
+    nothing.
+    """
     indent = max(map(cell_width, texts)) + len(_GAP)
     bar_width = max(1, width - indent - _widest_remark(bars))
     seconds_width = max(len(_GAP + bar.seconds_text) for bar in bars.by_label.values())
@@ -79,7 +85,10 @@ def _widest_remark(bars: RoundBars) -> int:
 
 
 def _drawn(bar: RoundBar, cells_per_s: float, bar_width: int) -> StyledLine:
-    """Give each phase over 0.00 s at least one cell, so that a short vote is seen. The longest pays for that."""
+    """Return the bar's cells. Each phase over 0.00 s gets at least one cell, so that a short vote is seen.
+
+    The longest phase is shortened or lengthened to keep the whole bar to scale.
+    """
     if not bar.phases:
         return []
     cells = [max(1, round(phase.seconds * cells_per_s)) if phase.seconds else 0 for phase in bar.phases]

@@ -33,7 +33,7 @@ def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] =
 
 
 def flaw_notes(comparisons: Sequence[RunComparison]) -> list[str]:
-    """Return those of the `brief_notes` that say why runs may not show the cluster's speed."""
+    """Return only the `brief_notes` that say why runs may not show the cluster's speed."""
     texts = dict.fromkeys(note.brief for note in _notes_of(comparisons) if note.rank is NoteRank.FLAWED_RUN)
     return [_with_places(text, comparisons) for text in texts]
 
@@ -45,7 +45,10 @@ def _notes_of(comparisons: Sequence[RunComparison]) -> Iterator[ComparisonNote]:
 
 def _with_places(text: str, comparisons: Sequence[RunComparison]) -> str:
     """Prefix a brief note with the rows and the side that it applies to, as in ``read-1u, new side: stopped early``.
-    The rows are not named if it applies to all of them, and the side is not named if it applies to both."""
+
+    The rows are not named if the note applies to all of them, and the side is not named if it applies to both. The note
+    on changed node timings belongs to no single row, and gets no prefix.
+    """
     titles: list[str] = []
     sides: set[OldOrNew] = set()
     for comparison in comparisons:

@@ -314,6 +314,14 @@ def _round_problems(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
 
 
 def _round_notes(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
+    """Yield the notes that a round's row needs, so that its numbers are not misread.
+
+    - After a leadership transfer, the times are short because no election timeout had to pass. A rolling restart says
+      that in its "leader change" column instead.
+    - With too few writes, the row may show a downtime of 0 although there may have been some.
+    - The row has the round's longest outage, which need not be the election's. If the two differ as printed, the note
+      gives both. In a rolling restart the row has the round's total, so no such note is made.
+    """
     head = f"round {round_.number}"
     election = round_.election
     yield from _round_problems(round_, name_of)

@@ -43,7 +43,12 @@ def term_change_text(election: Election, separator: str = " to ") -> str:
 
 
 def short_cause(election: Election, name_of: NodeNames = NO_NAMES) -> str:
-    """Return a short label for what caused the election and on which node, such as ``kill :6100``."""
+    """Return a short label for what caused the election and on which node, such as ``kill :6100``.
+
+    The label comes from the most certain source there is: an injected fault, a restart of the cluster, and then the
+    diagnosis. If only failed polls suggest that the leader was lost, it says no more than ``:6100 missed polls``. An
+    election without a usable diagnosis, such as one whose polls were not saved, falls back on its `Election.cause`.
+    """
     if election.fault is not None:
         target = "all" if election.fault.power_cut else name_of(election.fault.node)
         return f"{election.fault.kind} {target}"
@@ -114,7 +119,7 @@ def stall_cell(stall: ClientStall | None, unit: str = "") -> str:
 
 
 def _notes_on_starts(elections: Sequence[Election]) -> Iterator[str]:
-    """Say from when the times count, where that is not a fault."""
+    """Yield notes on the moment from which the times count, where that is not an injected fault."""
     if any(election.fault is None for election in elections):
         yield "Without a fault, times count from when the old leader was last seen healthy."
     if any(election.writes_from_poll for election in elections):

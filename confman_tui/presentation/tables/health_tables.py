@@ -159,6 +159,10 @@ def database_size_text(member: MemberHealth) -> str:
 
 
 def _failed_checks_or_ok_text(member: MemberHealth) -> str:
+    """Return a member's cell in the "checks" column: what fails, or "ok"; empty if that is unknown.
+
+    A member whose reads can't be observed counts as up by its role alone. That is not enough for "ok".
+    """
     if member.returns_errors:
         return "status fails"
     if member.evidence.connect_error:

@@ -15,7 +15,7 @@ from confman_tui.results.tree import runs_in
 def node_timings_note(result: ScenarioResult) -> str:
     timings = dict(node_timings_of(result))
     if any(slow.fsync is not None for slow in slow_nodes(result)):
-        timings.pop("fsync_ms", None)  # the mean is the time of no node
+        timings.pop("fsync_ms", None)  # with one slow disk, the mean over the nodes describes none of them
     text = ", ".join(f"{TIMING_LABELS[name]} {timing_text(ms)} ms" for name, ms in timings.items())
     return text and f"nodes: {text}"
 
@@ -28,7 +28,11 @@ def busy_applying_note(result: ScenarioResult, names: NodeNames) -> str:
 
 
 def snapshots_table(result: ScenarioResult) -> Table:
-    """Tabulate the leader's snapshots in all repeats."""
+    """Tabulate the leader's snapshots in all repeats.
+
+    A run counts the snapshots of all nodes, but saves the times of only the first `MAX_SAVED_SNAPSHOTS`. The rows are
+    about the snapshots with times, and a note gives the full count if that is higher.
+    """
     logged = [run.snapshots for run in runs_in(result) if run.snapshots is not None]
     if not logged:
         return NO_TABLE

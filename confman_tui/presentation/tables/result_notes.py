@@ -234,6 +234,8 @@ def first_seconds_line(result: ScenarioResult) -> str:
     if not first_seconds_differ(result):
         return ""
     line = f"{result.name}: first {first.seconds:.1f} s: {at_first}; then {then}"
+    # --warmup helps against a cold start. It is the wrong advice if something else may explain the difference,
+    # such as a leader that this run has killed, or a rate that was changed.
     has_other_cause = _was_disrupted(result) or load_changes(result) or result.trend or result.generator_bound
     if has_other_cause or result.outcome.stalled_users or result.catalogue_name == DRILL_NAME:
         return line
@@ -261,12 +263,18 @@ def change_text(change: Change) -> str:
 
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
-    """Describe the change since the previous run; ``short`` gives only throughput, if its run-to-run noise is known."""
+    """Describe the change since the previous run; ``short`` gives only throughput, if its run-to-run noise is known.
+
+    If the comparison has an answer, ``short`` gives that instead. The long form lists every change, and ends with the
+    answer or with why there is none.
+    """
     comparison = shown_comparison(result)
     if comparison is None:
         return ""
     changes = comparison.changes
     if differing_key_counts(result) is not None:
+        # More keys make reads slower, so the key count may explain a change. Without its noise, each change is
+        # worded as a bare percentage, with no verdict.
         changes = tuple(replace(change, noise=None) for change in changes)
 
     if short:
