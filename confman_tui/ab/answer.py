@@ -78,7 +78,7 @@ class SampleReason(msgspec.Struct, frozen=True):
     """How many samples each side has."""
     first_sample: ExperimentSample
     first_text: str
-    """The first sample that has it, and its text there."""
+    """The reason's text in ``first_sample``, which is the first sample that has this reason."""
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
 
 
@@ -158,7 +158,13 @@ def _bottleneck_of(word: Reason, samples: Sequence[ExperimentSample]) -> Bottlen
 
 
 def answer_of(experiment: Experiment, comparisons: Sequence[RunComparison]) -> Answer:
-    """Answer by the failure of one side if there is one, and otherwise by the metrics that users feel."""
+    """Answer by the failure of one side if there is one, and otherwise by the metrics that users feel.
+
+    If B loses writes in one sample and A never fails, the answer is "B failed", however fast B is. If both sides have
+    failures, these don't tell the sides apart, so the metrics decide. "Both failed" is the answer only if the metrics
+    can't decide either. Without failures, such an experiment has too few pairs, or a load that has no values to
+    compare.
+    """
     failures = [reason for reason in sample_reasons_of(experiment) if reason.code in FAILURES_OF_A_SIDE]
     a_failed = any(failure.hits["A"] for failure in failures)
     b_failed = any(failure.hits["B"] for failure in failures)
@@ -177,7 +183,11 @@ def answer_of(experiment: Experiment, comparisons: Sequence[RunComparison]) -> A
 
 
 def _answer_by_metrics(experiment: Experiment, comparisons: Sequence[RunComparison]) -> Answer | None:
-    """Return None if nothing is worse, but not every load could be tested."""
+    """Return the answer that the metrics give; None if nothing is worse, but not every load could be tested.
+
+    One worse metric is enough for an answer. "Better" and "no difference" need all loads, since an untested one may be
+    worse.
+    """
     worse = _metrics_in_answer(experiment, comparisons, ComparisonVerdict.WORSE)
     better = _metrics_in_answer(experiment, comparisons, ComparisonVerdict.BETTER)
     if worse:

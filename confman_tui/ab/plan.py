@@ -166,8 +166,16 @@ def _launch_source(settings: Settings) -> Path | None:
 
 
 def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tuple[Flags, tuple[str, ...]]:
-    """Return the flags and builds of ``ab`` for the form's fields: ``A``, ``B`` and flags by name. An empty A is the
-    demo cluster. The flags that describe the dashboard's own cluster carry over if A is that one. Raises UsageError."""
+    """Return the flags and builds of ``ab`` for the form's ``A``, ``B`` and flags by name. Raises UsageError.
+
+    The form either compares two builds, A and B, or varies a value on A alone. An empty A is the demo cluster.
+
+    ``dashboard_flags`` are the flags with which the dashboard was started. Those of the session, such as
+    ``--output-dir``, always carry over. Those that describe the dashboard's cluster carry over only if A is that
+    cluster: after ``--launch new --demo-nodes 5``, A = ``new`` has five nodes, but A = ``old`` does not. So the API key
+    of the user's own cluster never reaches the demo cluster. A varied flag does not carry over, since ``--vary`` sets
+    it on both sides.
+    """
     typed = {name: text.strip() for name, text in texts.items() if text.strip()}
     a = typed.pop("A", "")
     b = typed.pop("B", "")

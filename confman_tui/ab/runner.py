@@ -48,7 +48,7 @@ class ExperimentProgress(msgspec.Struct, frozen=True):
     """The state of an experiment at the start or the end of a sample, or at a notice."""
 
     result: ExperimentResult
-    """Of the samples so far. It stays the same object until the next sample has ended."""
+    """The result of the samples so far. It stays the same object until the next sample has ended."""
     pair: int
     side: SideName
     left_s: float
@@ -191,6 +191,13 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         return ()
 
     def _add_sample(self, taker: SampleTaker, reasons: tuple[ExitReason, ...], name: str, *, is_valid: bool) -> None:
+        """Add the sample to the experiment, unless it has neither measurements nor reasons.
+
+        A sample that is not valid (it was disturbed, or its side's files changed) is added too, but unfinished and
+        without values. It belongs to no pair, yet a write that it has lost still counts. Only a failed sample gets a
+        command that reproduces it. For each side and varied variable, only the first log line that names the variable
+        is kept.
+        """
         experiment = self.result.experiment
         measurements = taker.measurements(is_valid=is_valid)
         if not (measurements or reasons):

@@ -1,5 +1,12 @@
-"""Decides whether two files with the same content, in different places, are known to run the same code. A program can
-load other files by its own place, and those are in no fingerprint."""
+"""Decides whether two files with the same content, in different places, are known to run the same code.
+
+``confman-tui ab`` compares the files of its two sides to tell the user if A and B are the same build. But equal files
+don't prove that. ``old/bin/store`` and ``new/bin/store`` may be identical, and each load a different
+``../lib/libraft.so``. Such a library is in no fingerprint, because the program finds it by its own *place*: the path of
+its file.
+
+So we look for signs that a file uses its place. Any doubt gives False, which means "unknown", not "different".
+"""
 
 from __future__ import annotations
 
@@ -16,13 +23,20 @@ _CONFIGURATION_SUFFIXES = frozenset(
 )
 _NATIVE_MAGIC = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 _LIBRARY_BY_PLACE = (re.compile(rb"\$\{?ORIGIN\}?[/:\0]"), re.compile(rb"@(?:loader|executable)_path"))
-"""Two patterns are searched faster than one. The word $ORIGIN alone is also in any program that reads DNS zones."""
+"""A library path that is relative to the program: ``$ORIGIN/../lib`` on Linux, ``@loader_path`` on macOS.
+
+Two patterns are searched faster than one. The word $ORIGIN alone is also in any program that reads DNS zones.
+"""
 _INTERPRETER = re.compile(r"(python|pypy|java|node|deno|bun|ruby|perl|php|lua|dotnet|erl)[\d.]*")
+"""The file name of an interpreter, such as ``python3.12``."""
 _FILE_BESIDE_SCRIPT = re.compile(r'(?:\$\(dirname (?:"\$0"|\$0)\)|\$\{0%/\*\})"?/([\w./+-]+)"?(?=\s|$)')
+"""A file that a shell script names beside itself: ``server`` in ``exec "$(dirname "$0")/server" "$@"``."""
 _PLACE_IN_SHELL = re.compile(r"\$0|\$\{0|\$_\b|BASH_SOURCE|dirname|realpath|readlink|%/|/proc/|\bcaller\b")
+"""A sign that a shell script uses its own place, as in ``cd "$(dirname "$0")"``."""
 _PLACE_IN_PYTHON = re.compile(
     r"__(file|spec|loader|path|import)__|sys\.path|argv(?!\[[1-9])|/proc/|\b(inspect|importlib|pkgutil|runpy)\b"
 )
+"""The same for Python, as in ``load(Path(__file__).parents[1])``. ``sys.argv[1]`` is only an argument, and no sign."""
 
 
 def run_the_same(a: Path, b: Path) -> bool:
@@ -34,6 +48,18 @@ def run_the_same(a: Path, b: Path) -> bool:
 
 
 def _run_the_same(a: Path, b: Path, callers: frozenset[Path]) -> bool:
+    """Compare two files for `run_the_same`. ``callers`` are the scripts that led to ``a``, so that a cycle ends.
+
+    Copies with equal content are known to run the same code in two situations:
+
+    - They are shell scripts that use their place only to name files beside them, as in ``"$(dirname "$0")/server"``,
+      and these files pass the same test. After ``cd "$(dirname "$0")"``, a script could start anything.
+    - They are configuration, compiled programs or Python scripts without a sign of using their place, and no code in
+      their folders differs. That is checked too, since ``./launcher`` may start ``libexec/store`` without any such
+      sign. For a link, both its own folder and that of its target are checked.
+
+    Nothing is known about any other kind of file, such as ``app.jar``.
+    """
     a = a.parent.resolve() / a.name
     b = b.parent.resolve() / b.name
     if a == b:
@@ -65,7 +91,7 @@ def _is_plain_native_program(file: Path) -> bool:
 
 
 def _is_plain_python(file: Path) -> bool:
-    """Return whether a file is a Python script in which nothing, nor in its modules, asks for a file's place."""
+    """Return whether a file is a Python script that, like its modules, uses no file's place and no local package."""
     if file.suffix != ".py" and "python" not in script_text(file).partition("\n")[0]:
         return False
     for used in program_files(file.resolve()):
@@ -76,7 +102,11 @@ def _is_plain_python(file: Path) -> bool:
 
 
 def _code_differs(a: Path, b: Path) -> bool:
-    """Return whether a program, library or module differs from the one at the same path below the other folder."""
+    """Return whether a program, library or module differs from the one at the same path below the other folder.
+
+    Only names that both folders have are compared, and a file that is no code, such as ``notes.txt``, may differ. Links
+    to folders are not followed: they count as equal if both sides lead to the same folder, and otherwise as different.
+    """
     if a == b:
         return False
     for name in {path.name for path in a.iterdir()} & {path.name for path in b.iterdir()} - {".git"}:

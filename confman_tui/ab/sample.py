@@ -143,7 +143,13 @@ class SampleTaker(FreshRun):
         return tuple(measurements)
 
     def reasons(self, *, is_valid: bool = True) -> tuple[ExitReason, ...]:
-        """Return the sample's failures and warnings, without those that a stop, crash or disturbance may explain."""
+        """Return the sample's failures and warnings, without those that a stop, crash or disturbance may explain.
+
+        If the machine slept during the sample (``is_valid`` is false), or the user quit before its end, a failed
+        threshold says nothing about the build. After a crash, it may only follow from the crash, which is reported in
+        its place. Lost data, reads that are not linearizable and a failure to save count in every case
+        (`_ALWAYS_VALID`). A full disk is always reported, but only once.
+        """
         reasons = self._reasons_of_runs()
         was_stopped = self.session.stops.user_quit.is_set() and not self.finished
         if self.crashes or not is_valid or was_stopped:

@@ -1,4 +1,9 @@
-"""Decides what a trial of a hunt has shown: violations, nothing at all, or that the store has passed it."""
+"""Decides what a trial of a hunt has shown: violations, nothing at all, or that the store has passed it.
+
+A trial is one run with faults on a new cluster. A *violation* is a failure that the store is to blame for, such as lost
+data. Its kind matters, because the hunt then looks for a smaller set of faults that causes the same kind. An *obstacle*
+is whatever kept a trial without violations from testing the store, such as a fault that was not injected.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +28,7 @@ from confman_tui.results.verdict import verdict_of
 
 MIN_ACKNOWLEDGED_WRITES = 50
 _OF_NO_RECOVERY = (NotRecovered.kind, RecoveredTooLate.kind, WritesDidNotResume.kind)
-"""What the check of the faults says only after the whole time for a recovery."""
+"""The statements that the check of the faults makes only after it has waited the whole time allowed for a recovery."""
 _KIND_BY_STATEMENT = {
     MajorityWithoutWrites.kind: ViolationKind.NO_RECOVERY,
     NodeStuck.kind: ViolationKind.NO_RECOVERY,
@@ -47,6 +52,16 @@ def violations_in(run: ScenarioResult) -> dict[ViolationKind, Finding]:
 
 
 def _kinds_of(finding: Finding) -> Iterator[ViolationKind]:
+    """Yield the kinds of violation in a failed finding; none if the failure is no violation.
+
+    `EXIT_DATA_LOSS` is the default exit code of a failed check, so there the check and its counts decide:
+
+    - The durability check may find several kinds at once. One diverged and one phantom write give both kinds.
+    - For the counters, "lost" counts updates, not keys, so it gives `ViolationKind.SWAPS`. A counter that is wrong on a
+      minority of the nodes is diverged data, and one finding can have both.
+    - The run's claim on its keys is an acknowledged write, so a claim that a minority lacks is diverged data too.
+    - A check without a kind of its own, such as that of watches or leases, counts as lost data.
+    """
     if finding.exit_code == EXIT_NOT_LINEARIZABLE:
         yield ViolationKind.READS
     elif finding.check == FAULTS_CHECK_NAME and finding.kind in _OF_NO_RECOVERY:

@@ -1,4 +1,10 @@
-"""Makes the setups of a hunt's trials: from a pattern, at random, and by leaving a part of another one out."""
+"""Makes the setups of a hunt's trials: from a pattern, at random, and by leaving a part of another one out.
+
+A *setup* is what one trial runs: a schedule of faults, the load's operations, and their routing. A schedule's steps are
+numbered from 1, and may name each other: in
+``kill leader after 5 writes until step:2; pause follower after 30 writes``, the leader stays down until the pause has
+taken effect.
+"""
 
 from __future__ import annotations
 
@@ -33,8 +39,11 @@ def setup_of(faults: Schedule, operations: Sequence[str], *, lose_unsynced: bool
 
 
 def _routing_under(faults: Schedule) -> str:
-    """Return the routing that keeps requests going to every node that runs. In turn, all users would soon wait for a
-    node that hangs; pinned users would not return to a node that was restarted."""
+    """Return the routing that keeps requests going to every node that runs.
+
+    With round-robin, all users would soon wait for a node that hangs, so it suits only faults that end a process.
+    Pinned users would not return to a node that was restarted, so pinning suits only the other faults.
+    """
     ends_process = {step.kind is not None and step.kind.ends_process for step in faults}
     if ends_process == {True}:
         return Routing.ROUND_ROBIN.value
@@ -112,7 +121,10 @@ def without_any_fault(setup: TrialSetup) -> TrialSetup:
 
 
 def without_fault(faults: Schedule, number: int) -> Schedule:
-    """Return the faults without the one of this number (from 1). What waited for it waits for its events instead."""
+    """Return the faults without the one of this ``number`` (from 1).
+
+    If the next step only waited for the removed fault, it begins at the events at which the removed fault began.
+    """
     removed = faults[number - 1]
     kept = [_detached(step, removed, number) for step in (*faults[: number - 1], *faults[number:])]
     if number <= len(kept):
@@ -127,7 +139,15 @@ def without_fault(faults: Schedule, number: int) -> Schedule:
 
 
 def _detached(step: FaultStep, removed: FaultStep, number: int) -> FaultStep:
-    """Return the step without what names the removed one, and with the later steps' new numbers."""
+    """Return the step without its references to the ``removed`` step, and with the later steps' new numbers.
+
+    Example: step 2, ``kill follower after 30 writes for 1s``, is removed.
+
+    - Step 1's ``until step:2`` becomes ``until 30 writes``: its fault ends at the events that began step 2. The
+      event ``effect`` is not taken over, because after ``until`` it would mean the step's own effect. If no event is
+      left, the fault gets a short fixed length, since it would otherwise last until the run's end.
+    - Step 3's ``pause step:2`` becomes ``pause follower``.
+    """
     until: list[Wait] = []
     for wait in step.until:
         if wait.kind is not WaitKind.STEP or wait.number < number:
