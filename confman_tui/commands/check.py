@@ -144,6 +144,7 @@ def _as_register_operations(log: OperationLog) -> Iterator[Operation]:
         yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _JSON_SAFE_MASK)
     for wanted, reads in read_back_keys(log):
         for read in reads:
+            # Here ``revision`` holds flags. A read from nodes that had not caught up proves nothing.
             if read.ok and not read.revision & BEHIND:
                 # a key that still has its seeded value is in its initial state
                 value = 0 if wanted.classify(read.value) is KeyState.NOTHING else read.value & _JSON_SAFE_MASK

@@ -14,26 +14,28 @@ FOLDER = Path(__file__).parent
 INDEX, GLOSSARY = "index", "glossary"
 ALIASES_FILE = "aliases.toml"
 _LINK = re.compile(r"\[([^]]+)\]\((?:([a-z-]+)\.md)?(?:#([\w-]+))?\)")
-"""A link within the manual: its text, its topic unless that is the same page, and its section's anchor."""
+"""A link within the manual, such as ``[member](systems.md#membership)``. The groups are its text, its topic unless that
+is the same page, and its section's anchor."""
 _COUNT_OR_UNIT = re.compile(r"(?<!\S)[\d,]+ (?!%)|,? (?:in )?(?:ms|s|mb|b|req/s)$|(?<=[a-z]),? %$")
+"""What a term is looked up without: the count in ``3 lost writes``, or the unit in ``p99 ms`` and ``cpu %``."""
 _TERM_IN_PHRASE = (
     r".*\((.+)\)",  # failed (2 writes lost)
     r"(\d.+?) on .+",  # 4 keys differ on node-1
-    r"(.+) on (?:all nodes|a node|\S*\d.*)",
+    r"(.+) on (?:all nodes|a node|\S*\d.*)",  # 1,206 writes lost on all nodes
     r"(.+?)(?:, | in \d+ of| in trial| of \S*\d).*",  # Latency in ms, last run
-    r"(.+) (?:passed|warning|inconclusive|failed)",
-    r"(?:reads|writes) (p[\d.]+|max)(?: ms)?",
-    r".+ (alarm|worse|better)(?: than a)?",
+    r"(.+) (?:passed|warning|inconclusive|failed)",  # leaders passed
+    r"(?:reads|writes) (p[\d.]+|max)(?: ms)?",  # writes p99 ms
+    r".+ (alarm|worse|better)(?: than a)?",  # B is worse than A
     r"(cpu) .+",
     r"(.+ exit code) \d+",
     r"[^\w\s] (.+)",  # ▲ slow fsync
     r"\S*\d\S* (?:is |was )?(.+)",  # node-1 is no longer the leader
     r"(.+?):? (?:[≥≤] )?\S*\d.*",  # detection 1.87 s
     r"(.+?) · .+",  # memory · MB
-    r"\w+ed (by you|by (?:the )?drill|as scheduled)",
+    r"\w+ed (by you|by (?:the )?drill|as scheduled)",  # killed by the drill
     r"(?:an?|the) (.+)",
 )
-"""How results put a term into a longer phrase."""
+"""How results put a term into a longer phrase, which is matched in lower case. Each pattern's group may be the term."""
 
 
 class Explanation(msgspec.Struct, frozen=True):
@@ -63,7 +65,10 @@ def explain(word: str) -> Explanation | None:
 
 
 def _phrases_within(text: str) -> Iterator[str]:
-    """Yield the text and what may be its term. All that is within the match of one pattern precedes the next match."""
+    """Yield the text, and then each part of it that may be a term, by applying `_TERM_IN_PHRASE` again and again.
+
+    The search is depth first: all phrases within one pattern's match come before the next pattern's match.
+    """
     seen = set()
     stack = [text]
     while stack:
@@ -129,6 +134,7 @@ def _lines_by_term(folder: Path) -> dict[str, Explanation]:
 def read_page(topic: str) -> str:
     """Return a page's Markdown without comments and images, which a terminal can't show."""
     text = (FOLDER / f"{topic}.md").read_text(encoding="utf-8")
+    # Matches a line such as "<!-- a comment -->" or "![The dashboard](dashboard.svg)".
     return re.sub(r"^(<!--.*-->\n|!\[.*\)\n\n?)", "", text, flags=re.MULTILINE).replace("<br>", "; ")
 
 

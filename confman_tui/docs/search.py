@@ -21,10 +21,13 @@ from confman_tui.core.errors import UsageError
 
 _HEADING = re.compile(r"(#+) (.+)")
 _FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
+"""The target of a link, such as ``](launch.md#confman)``: its page and its anchor."""
 _SHORTENED_FIELD = re.compile(r"`(\w[^` ]*)\.\w+`, `(?=\.)")
+"""A field that a shortened field follows, as in "`reasons[].exit_code`, `.word`". The group is ``reasons[]``."""
 _EMPHASIS = re.compile(r"(?<!\.)\*|\*(?!\.)")
 """Any asterisk but that of a field such as ``operations.*.rps``."""
 _ITALICS = re.compile(r"(?<![*\w.])\*(\w[^*]*)\*(?!\*)")
+"""A term in italics, as in ``takes a *schedule* of steps``; not bold text, nor the asterisk of a field."""
 _COMMANDS_PAGE = "commands"
 _FLAGS_PAGE = "settings"
 _REFERENCE_PAGES = frozenset({"formats", _FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})

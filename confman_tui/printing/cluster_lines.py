@@ -72,7 +72,7 @@ def election_progress_line(
         case ElectionMeasured(downtime_revised=True):
             return None  # the downtime has a line of its own
         case ElectionMeasured(election) if election.is_restart:
-            return None  # so has the restart
+            return None  # the restart has a line of its own
         case ElectionMeasured(election) if election.has_others_stall and (event.stall_ended or event.freed):
             return None  # those users and writes waited for something else
         case ElectionMeasured(election) if election.origin in logged_election_starts and _had_no_effect(election):
@@ -121,7 +121,11 @@ def _throughput_recovery_line(election: Election) -> EventLine | None:
 
 
 def downtime_line(window: WriteWindow, end: float, *, outlasted_load: bool) -> EventLine | None:
-    """Describe a downtime that has ended; None if it only continues a run of slow acknowledgements."""
+    """Describe a downtime that has ended; None if it only continues a run of slow acknowledgements.
+
+    Very slow writes leave a downtime between each two acknowledgements. These are one event, so only the first gets a
+    line, unless a later one has several parts. ``outlasted_load``: writes resumed only after the load.
+    """
     reason = window.reason
     if reason is not None and reason.continues and len(window.parts) < 2:
         return None
@@ -135,13 +139,19 @@ def downtime_line(window: WriteWindow, end: float, *, outlasted_load: bool) -> E
 
 
 def downtime_reason_text(window: WriteWindow) -> str:
-    """Word the downtime's parts. If it will get a diagnosis, any advice waits for that."""
+    """Return the causes of the downtime's parts, with advice unless `diagnosed_downtime_line` decides on that later."""
     if len(window.parts) < 2 and (window.seconds or 0.0) > DIAGNOSED_DOWNTIME_S:
         return parts_text(window.parts, window.reason)
     return parts_text_with_advice(window.parts, window.reason)
 
 
 def diagnosed_downtime_line(event: DowntimeDiagnosed, names: NodeNames, now: float) -> EventLine | None:
+    """Return a second line on a long downtime without an election, once it is diagnosed; None if that adds nothing.
+
+    A diagnosis that found nothing, or that blames an injected fault, is no news. The advice that `downtime_reason_text`
+    has held back is given only if the cluster may just have been slow. If writes time out for 10 s and the diagnosis
+    finds a slow disk, the line names the disk and does not advise a longer ``--request-timeout``.
+    """
     diagnosis = event.diagnosis.with_downtime(event.window.seconds or 0.0)
     reason = main_reason(event.window.parts, event.window.reason)
     if event.window.reason is not None and event.window.reason.continues:

@@ -32,7 +32,7 @@ def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], li
         return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.member in unlisted
 
     def is_repeated_warning(finding: HealthFinding) -> bool:
-        """A warning such as a slow fsync comes and goes with the load, so a session says it once."""
+        """Return whether the finding is a repeated warning. A slow fsync comes and goes, so a session says it once."""
         return finding.severity is Severity.WARNING and finding in event.recurring
 
     raised = [finding for finding in event.raised if logged(finding) and not is_repeated_warning(finding)]
@@ -66,6 +66,7 @@ def health_line(event: HealthChanged, words: Phrasing, *, with_advice: bool = Tr
             texts.append(f"{responding_again_text(event.health).capitalize()}.")
         else:
             texts.append(f"Cleared: {finding.sentence(words)}.")
+    # The findings are sorted by severity, so the first that was raised is the worst, and sets the line's level.
     if not raised or raised[0].severity is Severity.INFO:
         return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
     glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)

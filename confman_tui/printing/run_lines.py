@@ -154,7 +154,7 @@ def _scenario_ended_line(result: ScenarioResult, names: NodeNames) -> EventLine:
         slower_failures_note(result),
     ]
     notes.append(comparison_line(result, short=True))
-    if not result.is_trial:  # its state says whether it kept the limit
+    if not result.is_trial:  # a capacity trial's state already says whether it kept the limit
         notes.append(pass_fail_count_text(result.thresholds))
     text = " · ".join(
         [f"{name} {headline_of(result).sentence}", *(note for note in notes if note and note != Reason.STOPPED_EARLY)]
@@ -178,6 +178,12 @@ def short_ending_line(result: ScenarioResult, reason: str) -> EventLine | None:
 
 
 def _drill_round_line(round_: DrillRound, names: NodeNames, now: float) -> EventLine:
+    """Return the line on a drill round that has ended: what it cost the clients, and whether the node came back.
+
+    An inconclusive round gives its reason and no downtime. The downtime has its margin of error only if it is
+    imprecise. A client stall that is much longer than the downtime comes first, since the downtime then understates
+    what users felt.
+    """
     head = f"drill round {round_.number} of {round_.total}"
     back = ""
     if round_.return_s is not None:

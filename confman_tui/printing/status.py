@@ -37,8 +37,12 @@ SECOND_READING_AFTER_S = 0.6
 
 
 async def print_status(session: StatusSession, print_output: Callable[[CommandOutput], None]) -> None:
-    """Print the health, and add a finding unless it is good. Raises ClusterError if no endpoint responds, and
-    UsageError if a plug-in's IDs don't match."""
+    """Print the cluster's health, and add a finding unless it is healthy.
+
+    Raises ClusterError if no endpoint reports its status. A node that only throttles or denies the polls does not
+    count, since nothing else is known about it. The JSON document is printed even then, but no text: the error replaces
+    it. Raises UsageError if a plug-in's IDs don't match.
+    """
     settings = session.settings
     cluster = await session.connect()
     health = await _poll_until_health_known(session, cluster)

@@ -31,6 +31,15 @@ _ON_WRITES = {
 
 
 def advice_on_finding(finding: Finding, context: AdviceContext) -> Advice:
+    """Return the advice of the finding's first statement, with another text if its run offers a better explanation.
+
+    - The demo cluster failed under ``--lose-unsynced`` without ``--demo-fsync``. That is expected, so nobody should be
+      sent to look for a bug in the store.
+    - Data was lost, or reads broke the system's promise, and the finding's example has a *clue*, such as a write that a
+      node acknowledged while it was cut off. The clue says more exactly where to look.
+    - A fault was never undone, which explains a warning such as a node that could not be read.
+    - This program started the cluster itself. It has ended, so advice such as to run ``status`` can't be followed.
+    """
     advice = _own_advice(finding, context)
     is_of_nodes = finding.exit_code in FAILURES_OF_NODES or finding.kind == NodeCrashed.kind
     if is_of_nodes and any(map(_has_failed_without_fsync, context.runs)):

@@ -61,8 +61,11 @@ class AdviceContext(msgspec.Struct, frozen=True):
 
 
 class Wording(ABC, Generic[_Statement]):
-    """A subclass of ``Wording[TwoLeaders]`` words that kind, and adds itself to `WORDINGS`. If the kind has several
-    causes, each has an `Advice` as a class attribute, and `advice_on` chooses among them."""
+    """Puts one kind of statement into words.
+
+    A subclass of ``Wording[TwoLeaders]`` words the statement `TwoLeaders`, and adds itself to `WORDINGS`. If the kind
+    has several causes, each has an `Advice` as a class attribute, and `advice_on` chooses among them.
+    """
 
     statement_class: type[_Statement]
     is_detail = False

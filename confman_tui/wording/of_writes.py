@@ -1,4 +1,9 @@
-"""The wordings of what became of a run's writes, and of its claim on its keys."""
+"""The sentences and advice on what became of a run's writes, and of its claim on its keys.
+
+After a run, its writes are *read back* from the nodes (`Verification` defines lost, diverged and phantom writes). A
+*swap* is a compare-and-swap that increments a counter. A *tier* is the set of namespaces that a run writes to, and the
+run's *claim* is a key that keeps other copies of this program out of the tier.
+"""
 
 from __future__ import annotations
 
@@ -68,6 +73,11 @@ class WritesReadBackWording(Wording[WritesReadBack]):
     stalled = not_checked.for_cause(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
 
     def sentence(self, found: WritesReadBack, names: NodeNames) -> str:
+        """Say what the read-back found. "0 lost" is said only if the read-back is conclusive.
+
+        An incomplete read-back that found nothing proves nothing, so it "could not be checked". A violation is reported
+        however little was read. In the remaining case, verification was off or there was nothing to read back.
+        """
         v = found.verification
         note = read_back_note(v, names)
         counts = _read_back_counts(v)
@@ -78,6 +88,10 @@ class WritesReadBackWording(Wording[WritesReadBack]):
         return note or ("no acknowledged write to check" if v.asked else "not verified")
 
     def advice_on(self, found: WritesReadBack, context: AdviceContext) -> Advice:
+        """Return the advice on the worst violation or, without one, on why the read-back is inconclusive.
+
+        Unreadable keys are counted among the lost writes, and get their own advice only if they are all of them.
+        """
         v = found.verification
         if v.lost:
             return self.unreadable if v.lost == v.unreadable else self.lost
@@ -160,6 +174,12 @@ class SwapsCountedWording(Wording[SwapsCounted]):
     no_swap = advice.for_cause("no swap succeeded", "look up why the swaps failed")
 
     def sentence(self, found: SwapsCounted, names: NodeNames) -> str:
+        """Say what the counters' final values show, the violations first.
+
+        Lost or doubled updates and diverged counters are reported even if the nodes were only partly read. "No update
+        lost or doubled" needs more: the final values must be known, and some swap must have succeeded, or nothing was
+        tested.
+        """
         counts = in_brackets(_swap_counts(found))
         if found.unread_nodes:
             counts += f"; {found.unread_nodes} node{plural_s(found.unread_nodes)} could not be read"
