@@ -157,7 +157,7 @@ def test_zero_is_off_where_it_is_allowed():
             probe(wrong)
 
 
-@pytest.mark.parametrize("text", ["0", "1000000", "-1", "1.5", "ten", "", "9" * 30, "²"])
+@pytest.mark.parametrize("text", ["0", "1000000", "-1", "1.5", "0,125", "ten", "", "9" * 30, "²"])
 def test_users_out_of_range_name_the_range(text):
     with pytest.raises(ValueError, match="1 to 100000"):
         values.integer_parser(1, values.MAX_USERS)(text)

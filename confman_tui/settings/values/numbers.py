@@ -45,8 +45,8 @@ def parse_number(text: str, *, whole: bool = False) -> Decimal | None:
     be off by a factor of 1,000, so a single mark before three digits needs care. ``whole`` says that an integer is
     expected:
 
-    - ``1,024`` is 1024 with ``whole``. Without it, the text is ambiguous, which raises ValueError. ``0,125`` is then
-      0.125, since no number of thousands begins with 0.
+    - ``1,024`` is 1024 with ``whole``. Without it, the text is ambiguous, which raises ValueError.
+    - ``0,125`` is always 0.125, since no number of thousands begins with 0.
     - ``1.024`` is a decimal without ``whole``, and ambiguous with it.
     """
     if re.fullmatch(_PLAIN_NUMBER, text):
@@ -58,9 +58,10 @@ def parse_number(text: str, *, whole: bool = False) -> Decimal | None:
         return Decimal(text)
     if grouped := re.fullmatch(_GROUPED_NUMBER, text):
         mark, bare = grouped[1], text.lstrip("+-")
-        if mark == "," and text.count(",") == 1 and "." not in text and not whole:
-            if bare.startswith("0"):
-                return Decimal(text.replace(",", "."))
+        has_only_a_comma = mark == "," and text.count(",") == 1 and "." not in text
+        if has_only_a_comma and bare.startswith("0"):
+            return Decimal(text.replace(",", "."))
+        if has_only_a_comma and not whole:
             joined, decimal = text.replace(",", ""), _format_without_trailing_zeros(text.replace(",", "."))
             raise AmbiguousNumberError(f"{quote_input(text)} can mean {joined} or {decimal}; write one of these")
         return Decimal(text.replace(mark, "").replace(",", "."))
