@@ -7,7 +7,6 @@ import pytest
 
 from confman_tui.checks.claim import ClaimDiverged, ClaimLost, ClaimUndecided, read_claim_back
 from confman_tui.checks.counters import SwapsCounted, check_counters, counter_text
-from confman_tui.checks.durability.applied_indexes import AppliedIndexes
 from confman_tui.checks.durability.node_reader import NodeReader
 from confman_tui.checks.durability.patience import CatchUp, CatchUpStatus, NodeStanding, Patience
 from confman_tui.checks.durability.verification import verify
@@ -19,7 +18,6 @@ from confman_tui.hunt.model import ViolationKind
 from confman_tui.hunt.violations import _kinds_of
 from confman_tui.session.running.read_back.counter_reads import read_counters
 from confman_tui.systems.interface import Entry
-from confman_tui.systems.vitals import Vitals
 from tests.support.operations import log_of
 from tests.support.simulation.loop import simulated_now
 
@@ -123,27 +121,48 @@ async def test_a_higher_count_needs_an_indeterminate_swap(outcome, nodes, double
     assert (counters.metrics["doubled"], counters.metrics["diverged"]) == (doubled, diverged)
 
 
+async def seconds_of_rereading(standing, **times):
+    """Return after how long a node that stays wrong is given up, and how often it was read until then."""
+    began = simulated_now()
+    reads = []
+
+    async def read_again(nodes):
+        reads.append(nodes)
+
+    await Patience(Store(standing, []), asyncio.Event(), **times).reread(lambda: {C}, read_again)
+    return simulated_now() - began, len(reads)
+
+
 @pytest.mark.parametrize(
-    ("committed", "on_leader", "applied", "right", "catch_up"),
+    ("standing", "wait_s", "waited_s", "time_s"),
     [
-        pytest.param(90, 90, 90, [], CatchUp.CONFIRMED, id="all applied"),
-        pytest.param(90, 90, 89, [A], CatchUp.BEHIND, id="behind the leader"),
-        pytest.param(90, 0, 0, [], CatchUp.BEHIND, id="all replay their logs"),
-        pytest.param(90, 89, 89, [], CatchUp.UNCONFIRMED, id="an entry without data"),
-        pytest.param(None, 40, 40, [], CatchUp.UNCONFIRMED, id="as far as a wrong node"),
-        pytest.param(None, 90, 90, [A], CatchUp.CONFIRMED, id="as far as a right node"),
-        pytest.param(90, None, None, [A], CatchUp.UNCONFIRMED, id="no applied index"),
+        pytest.param(CONFIRMED, 8, 0, 5, id="a confirmed node needs no time to recover"),
+        pytest.param(UNCONFIRMED, 8, 1, 7, id="the rest of the time to recover"),
+        pytest.param(UNCONFIRMED, 2, 0, 5, id="5 s in step even with a short wait"),
+        pytest.param(BEHIND, 8, 1, 7, id="behind since the load"),
+        pytest.param(NodeStanding(CatchUp.BEHIND, "down", behind_s=1), 8, 30, 7, id="fell behind a second ago"),
+        pytest.param(BEHIND, 8, 30, 5, id="5 s although the wait is used up"),
+        pytest.param(BEHIND, 2, 30, 2, id="never longer than the wait"),
     ],
 )
-async def test_what_an_applied_index_shows(committed, on_leader, applied, right, catch_up):
-    indexes = AppliedIndexes(may_skip_entries=True)
-    indexes.record({A: Vitals("", committed, on_leader), B: Vitals("", committed, applied)}, A, right)
-    assert indexes.standing(B).catch_up is catch_up
+async def test_a_wrong_node_is_read_again_until_its_deadline(standing, wait_s, waited_s, time_s):
+    seconds, _ = await seconds_of_rereading(standing, wait_s=wait_s, waited_s=waited_s)
+    assert seconds == pytest.approx(time_s, abs=0.11)
 
 
-async def test_a_replica_is_read_once_it_has_applied_what_was_committed_at_first():
-    indexes = AppliedIndexes(may_skip_entries=False)
-    indexes.record({A: Vitals("", 50, 50), B: Vitals("", 47, 47)}, A)
-    assert indexes.standing_before_reading(B).why_behind == "3 log entries behind"
-    indexes.record({A: Vitals("", 60, 60), B: Vitals("", 50, 50)}, A)
-    assert indexes.standing_before_reading(B).why_behind == ""
+async def test_the_pauses_between_reads_grow_to_a_second():
+    _, reads = await seconds_of_rereading(CONFIRMED)
+    assert reads == len([0, 0.25, 0.75, 1.75, 2.75, 3.75, 4.75, 5])
+
+
+@pytest.mark.parametrize(
+    ("standing", "is_recovering"), [(BEHIND, True), (UNCONFIRMED, True), (CONFIRMED, False), (LEFT_DOWN, False)]
+)
+async def test_a_node_that_serves_nothing_is_recovering_unless_it_has_caught_up_or_can_not(standing, is_recovering):
+    assert await Patience(Store(standing, []), asyncio.Event(), wait_s=60).is_recovering(C) is is_recovering
+
+
+async def test_after_a_stop_no_node_is_recovering():
+    stop = asyncio.Event()
+    stop.set()
+    assert not await Patience(Store(BEHIND, []), stop, wait_s=60).is_recovering(C)

@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 from confman_tui.checks.durability import slices
 from confman_tui.checks.durability.rules import KeyState, expectation_of
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import Operation
+from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from tests.support.operations import put
+from tests.support.operations import log_of, put
 
 
 @given(
@@ -82,3 +82,22 @@ def test_possible_values_are_those_that_some_order_of_the_writes_leaves(writes, 
     else:
         refused = {write.value for write in writes if write.outcome is WriteOutcome.REFUSED}
         assert (seen is KeyState.PHANTOM) == (shown in refused)
+
+
+def written(key, digest, start, end):
+    return put("ns", key, digest, start, end)
+
+
+@pytest.mark.parametrize(
+    ("writes", "sampled", "seeded", "allowed"),
+    [
+        pytest.param([written("k", 1, 1, 3), written("k", 2, 2, 4)], None, "", {"k": {1, 2}}, id="concurrent writes"),
+        pytest.param([written("k", 1, 1, 2), written("k", 2, 3, 4)], {0}, "", {"k": {2}}, id="sampled, then replaced"),
+        pytest.param([written("k", 1, 1, 2), written("l", 2, 3, 4)], {1}, "", {"l": {2}}, id="not sampled"),
+        pytest.param([written("k", 1, 1, 2)], set(), "ks", {"k": {1}, "s": {9}}, id="seeded keys are always read"),
+    ],
+)
+async def test_a_slice_allows_the_values_that_all_writes_of_a_key_leave(writes, sampled, seeded, allowed):
+    seeds = {key: Operation(Kind.SEED, "ns", key, 9, 0, 0, "", WriteOutcome.ACKNOWLEDGED) for key in seeded}
+    (key_slice,) = [part async for part in slices.slices_of(log_of(*writes), "ns", sampled, 0, seeds)]
+    assert {key: set(expected.allowed) for key, expected in key_slice.expectations.items()} == allowed

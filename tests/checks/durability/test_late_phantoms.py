@@ -2,13 +2,17 @@
 
 import asyncio
 
+import pytest
+
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import DeniedError
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach
 from tests.support.operations import log_of, put
+from tests.support.scripted_nodes import LISTING, NODES, C, ScriptedNodes, write
 from tests.support.three_servers import Trio
 
 SPACES = ("bench-small-000", "bench-small-001")
@@ -88,3 +92,39 @@ async def test_refused_writes_of_one_key_take_one_read_and_those_of_the_warm_up_
     async with Trio() as trio:
         reading = await reading_of(late, trio, 0, 1, 2)
     assert (reading.read_count, reading.write_count, late.unread_count) == (1, 1, 0)
+
+
+async def reread_from(store, late, progress=lambda done, total: None):
+    reading = LatePhantomResult()
+    await late.reread(store, NODES, NODES, asyncio.Event(), reading, progress)
+    return reading
+
+
+async def test_a_large_value_is_found_although_a_later_run_wrote_small_ones():
+    late = RefusedWrites()
+    await late.add_run("large", log_of(write("one", "x" * 100, REFUSED)), 100, 0, ())
+    await late.add_run("small", log_of(write("two", "x", REFUSED)), 1, 0, ())
+    reports = []
+    store = ScriptedNodes(lambda node, key: "x" * 100 if key == "one" else None)
+    reading = await reread_from(store, late, lambda done, total: reports.append(done))
+    assert (list(reading.phantoms_by_run), reading.read_count, reports[-1]) == (["large"], 2, 2)
+
+
+@pytest.mark.parametrize(("entries_before", "is_listed"), [(0, True), (1000, False)])
+async def test_a_large_namespace_is_not_listed_for_one_refused_write(entries_before, is_listed):
+    late = RefusedWrites()
+    await late.add_run("run", log_of(write("key", outcome=REFUSED)), 16, entries_before, ())
+    store = ScriptedNodes(lambda node, key: None, listed=[])
+    await reread_from(store, late)
+    assert ((C, LISTING) in store.requests) is is_listed
+
+
+async def test_a_key_that_one_node_fails_to_return_stays_unread():
+    late = RefusedWrites()
+    await late.add_run("run", log_of(write("key", outcome=REFUSED)), 16, 0, ())
+    store = ScriptedNodes(lambda node, key: DeniedError("403") if (node, key) == (C, "key") else None)
+    assert ((await reread_from(store, late)).read_count, late.unread_count) == (0, 1)
+
+
+async def test_without_refused_writes_nothing_is_read():
+    assert await reread_from(ScriptedNodes(), RefusedWrites()) == LatePhantomResult()
