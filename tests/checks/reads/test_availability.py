@@ -98,3 +98,11 @@ def test_failed_reads_add_only_the_time_that_failed_polls_do_not_cover(failed_re
     found.record_read(register_read("k", A, A, failed_read_at, failed_read_at + 0.5, WriteOutcome.REFUSED))
     of_a, _, _ = found.between(0.0, 20.0, Basis.READS)
     assert (of_a.unserved_s, of_a.times) == (pytest.approx(unserved_s, abs=0.01), times)
+
+
+def test_an_outage_before_the_period_takes_nothing_from_one_within_it():
+    found = ReadAvailability(NODES, 2.0)
+    for at in (1.0, 6.0):
+        found.record_poll(failure(A, at, PollKind.REFUSED))
+        found.record_poll(answer(A, at + 1.0, "follower", B, 1))
+    assert seconds(found, start=5.0) == pytest.approx([1.0, 0.0, 0.0], abs=0.01)
