@@ -58,7 +58,7 @@ def _check_outages(threshold: Threshold, result: ScenarioResult, outages: Sequen
     if (
         checked.state is not ThresholdState.PASSED
         or threshold.aggregation == "count"
-        or threshold.operator not in ("<", "<=")
+        or threshold.operator not in ("<", "<=", "==")  # ``==0s`` is an upper limit too
     ):
         return checked
     upper_bounds = [outage.seconds + outage.uncertainty_s for outage in outages]
