@@ -162,8 +162,6 @@ def runnable_scenario_names(settings: Settings) -> tuple[str, ...]:
 
 def _is_run_name_of(run_name: str, scenario: str) -> bool:
     """Return whether ``run_name`` is the scenario's name, possibly with another user count."""
-    if scenario == DRILL_NAME:
-        return run_name == scenario
     users = run_name.rpartition("-")[2].removesuffix("u")
     return run_name == scenario or (users.isdecimal() and name_with_users(scenario, int(users)) == run_name)
 
