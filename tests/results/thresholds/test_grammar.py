@@ -86,6 +86,7 @@ def test_expressions_that_k6_refuses_are_refused_at_their_column(text, column):
         ("writes.stale.count==0", 0, Unit.COUNT),
         ("write.p(99)[10s]<80ms", 80_000, Unit.MICROSECONDS),
         ("elections.first_write.p(95)<3s", 3, Unit.SECONDS),
+        ("memory.max<60mb", 60 * 2**20, Unit.BYTES),
     ],
 )
 def test_units(text, limit, unit):
@@ -101,6 +102,8 @@ def test_window_scenario_and_abort():
     assert parse("lost.count==0 abort").abort
     assert parse("read-50u: read.rps>1").scenario == "read-50u"
     assert parse("drill: unavailable.max<5s").scenario == "drill"
+    assert parse("ycsb-a: read.rps>1").scenario == "ycsb-a"
+    assert parse("mine-50u: read.rps>1", "mine-10u").scenario == "mine-50u"
     assert parse("Write-10u: WRITE.P(99,9)<0,5S Abort") == parse("write-10u: write.p(99.9)<0.5s abort")
 
 
@@ -135,6 +138,14 @@ def test_window_scenario_and_abort():
         (": write.p(99)<50ms", 1, ["no such scenario"]),
         ("write.p(99)<1e3", 14, ["'e'"]),
         ("write.p(99)<-1", 13, ["a number"]),
+        ("write.p(99) 50ms", 13, ["<=", "!="]),
+        ("write.p<50ms", 8, ["written p(99)"]),
+        ("write.p()<50ms", 9, ["from 0 to 100"]),
+        ("write.<50ms", 7, ["a metric is expected"]),
+        ("lost.count==0abort", 14, ["'abort'"]),
+        ("lost{name:x}.count<1", 5, ["requests{name:NAME}"]),
+        ("requests{name: }.max<1", 17, ["requests{name:NAME}"]),
+        ("requests{x}{name:x}.max<1", 9, ["requests{name:NAME}"]),
     ],
 )
 def test_an_error_points_at_its_column_and_lists_what_is_allowed(text, column, named):

@@ -1,6 +1,5 @@
 """Thresholds while a run goes on: what stands, what is not yet, what a window broke, and what ends the run."""
 
-from collections import Counter
 from dataclasses import replace
 
 import pytest
@@ -10,14 +9,12 @@ from hypothesis import strategies as st
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Verification
-from confman_tui.measurement.failure_causes import Cause
-from confman_tui.measurement.sample import OperationSample
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.model import ThresholdOutcome, ThresholdState
+from confman_tui.results.model import ThresholdState
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
-from confman_tui.settings.workload import OperationKind
 from tests.support import result_samples
+from tests.support.live_thresholds import Run, second
 
 OPEN, HELD, BROKEN, UNKNOWN = (
     ThresholdState.PENDING,
@@ -26,47 +23,6 @@ OPEN, HELD, BROKEN, UNKNOWN = (
     ThresholdState.UNKNOWN,
 )
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
-
-
-def second(number, writes=(), reads=(), failed=0, **changes):
-    """The second of that number, from 0, with these latencies in µs."""
-    plain = result_samples.sample(
-        number,
-        reads_ok=len(reads),
-        writes_ok=len(writes),
-        writes_failed=failed,
-        failed={Cause.TIMEOUT: failed} if failed else {},
-        latencies=Counter([*writes, *reads]),
-        operations={
-            OperationKind.GET: OperationSample(len(reads), 0, Counter(reads), p50_us=None, p99_us=None),
-            OperationKind.PUT: OperationSample(len(writes), failed, Counter(writes), p50_us=None, p99_us=None),
-        },
-    )
-    return replace(plain, **changes)  # type: ignore[arg-type]
-
-
-class Run:
-    """Thresholds, and the seconds that they are given."""
-
-    def __init__(self, *texts):
-        self.live = LiveThresholds([parse(text) for text in texts])
-        self.number = 0
-        self.news: list[ThresholdOutcome] = []
-
-    def second(
-        self,
-        writes=(),
-        reads=(),
-        failed=0,
-        outages=(),
-        elections=(),
-        **changes,
-    ):
-        """How each stands after one more."""
-        sample = second(self.number, writes, reads, failed, **changes)
-        self.news += self.live.add_sample(sample, outages, elections)
-        self.number += 1
-        return [one.state for one in self.live.current_results]
 
 
 def test_downtime_does_not_pass_while_nothing_writes():

@@ -1,12 +1,15 @@
 """The numbers on which a threshold is checked during a run."""
 
+from dataclasses import replace
+
 import pytest
 
 from confman_tui.measurement.sample import OperationSample
 from confman_tui.results.thresholds.grammar import parse
+from confman_tui.results.thresholds.metrics import NamedRequests
 from confman_tui.results.thresholds.request_window import RequestWindow
 from confman_tui.settings.workload import OperationKind
-from tests.support.result_samples import sample
+from tests.support.result_samples import START, sample
 
 THRESHOLDS = [parse("p99<50ms"), parse("avg<50ms")]
 
@@ -44,3 +47,17 @@ def test_successes_after_the_end_of_the_load_are_no_throughput():
     window = RequestWindow(OperationKind.PUT, None, THRESHOLDS)
     window.add(second_of(0, {1000: 50}, ok_after_window=10))
     assert (window.ok, window.rps) == (50, 40)
+
+
+def test_a_sample_that_is_longer_than_the_window_stays_in_it():
+    window = RequestWindow(OperationKind.PUT, 2, THRESHOLDS)
+    window.add(second_of(0, {1000: 7}))
+    window.add(replace(second_of(1, {1000: 50}), end=START + 6))
+    assert (window.ok, window.rps) == (50, 10)
+
+
+def test_a_window_on_a_request_name_has_only_the_requests_of_that_name():
+    login = OperationSample(3, 1, {1000: 3}, p50_us=None, p99_us=None)
+    window = RequestWindow(NamedRequests("login"), None, THRESHOLDS)
+    window.add(sample(named={"POST login": login, "GET /config": replace(login, ok=50)}))
+    assert (window.ok, window.failed) == (3, 1)
