@@ -79,3 +79,17 @@ def test_a_long_history_is_checked_in_little_memory():
         history.append(Interval(("write", (number,), True), 2 * number, 2 * number + 1.5))
         history.append(Interval(("read", (number,), True), 2 * number + 1, 2 * number + 1.9))
     assert Search(history, None, apply).run() is True
+
+
+def test_the_culprit_is_the_first_operation_that_no_order_explains():
+    stale_read = ("read", (1,), True)
+    operations = [("write", (1,), True), ("write", (2,), True), stale_read, ("read", (2,), True)]
+    search = Search([Interval(operation, at, at + 0.5) for at, operation in enumerate(operations)], None, apply)
+    assert (search.run(), search.culprit) == (False, stale_read)
+
+
+def test_orders_that_lead_to_the_same_state_are_tried_only_once():
+    # Eight writes at one time have 40,320 orders, but only 256 subsets.
+    history: list[Interval[Operation]] = [Interval(("write", (1,), True), 0, 100)] * 8
+    history.append(Interval(("read", (99,), True), 50, 60))
+    assert Search(history, None, apply).run(max_steps=1000) is False

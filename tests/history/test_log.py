@@ -143,3 +143,38 @@ def test_writes_settled_on_the_loads_thread_are_recorded_once():
     book.ended(put("bench", f"key-{10:012x}", 10, 11.0, 12.0, NODES[0], WriteOutcome.UNKNOWN))
     assert book.drain(200.0).counts[0] == (2.0, 1)
     assert [write.value for write in book.take_log().writes("bench")] == list(range(11))
+
+
+@pytest.mark.parametrize(
+    "key",
+    ["key-0123456789ab", "abcd", "", "key-0123456789AB", "01 23 45 67 ", "key-not-hexadecimal"],
+    ids=["packed", "short", "empty", "capitals", "blanks", "text"],
+)
+def test_a_key_of_any_form_comes_back_as_it_was(key):
+    assert [write.key for write in log_of(put("ns", key, 1, 1.0, 2.0)).writes("ns")] == [key]
+
+
+def test_keys_with_more_prefixes_than_a_byte_can_number_come_back_and_known_prefixes_stay_packed():
+    written = [f"{prefix}-{0:012x}" for prefix in range(300)] + [f"0-{1:012x}"]
+    log = log_of(*(put("ns", key, 1, 1.0, 2.0) for key in written))
+    assert [write.key for write in log.writes("ns")] == written
+    assert list(log.keys) == written[255:300]
+
+
+def test_operations_are_selected_by_kind_namespace_and_outcome():
+    acknowledged = put("a", "key", 1, 1.0, 2.0)
+    refused = put("a", "key", 2, 1.0, 2.0, outcome=WriteOutcome.REFUSED)
+    elsewhere = put("b", "key", 3, 1.0, 2.0)
+    delete = Operation(Kind.DELETE, "a", "key", 0, 3.0, 4.0, "n", WriteOutcome.ACKNOWLEDGED)
+    log = log_of(acknowledged, refused, elsewhere, delete)
+    assert list(log.of_kinds(Kind.PUT)) == [acknowledged, refused, elsewhere]
+    assert list(log.of_kinds(Kind.PUT, namespace="b")) == [elsewhere]
+    assert list(log.writes("a")) == [acknowledged, refused, delete]
+    assert list(log.writes("a", WriteOutcome.REFUSED)) == [refused]
+
+
+def test_a_block_that_the_file_no_longer_has_in_full_is_an_error():
+    file = SpillFile()
+    file.put(b"12345")
+    with pytest.raises(OSError, match="5 of 8"):
+        bytes(SpilledBlock(file, 0, 8))
