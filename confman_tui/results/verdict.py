@@ -253,12 +253,19 @@ def _reasons_of_drill(drill: DrillResult) -> list[VerdictReason]:
 
 
 def _finding_of_saved_reason(reason: ExitReason, checks: Sequence[Finding]) -> Finding:
-    """Return the check's finding that the reason was saved for, or else the reason's own text."""
-    for finding in checks:
-        is_same = finding.word == reason.word or finding.summary == reason.text or reason.code == EXIT_DATA_LOSS
-        if is_same and finding.affects_verdict and finding.exit_code == reason.code:
-            return replace(finding, brief=reason.word or finding.brief)
-    return Finding.of_saved_reason(reason)
+    """Return the check's finding that the reason was saved for, or else a finding with the reason's own text.
+
+    Releases up to 0.6.0 saved a drill's reasons as text, apart from the findings of its checks, which have the
+    evidence. A finding belongs to a reason if it has the same exit code, and the same word or text.
+    """
+    with_same_code = [finding for finding in checks if finding.affects_verdict and finding.exit_code == reason.code]
+    matches = [finding for finding in with_same_code if finding.word == reason.word or finding.summary == reason.text]
+    if not matches and reason.code == EXIT_DATA_LOSS:
+        # The finding on lost writes is derived again from the saved counts, so its word may differ from the saved one.
+        matches = with_same_code
+    if not matches:
+        return Finding.of_saved_reason(reason)
+    return replace(matches[0], brief=reason.word or matches[0].brief)
 
 
 def _reasons_of_series(series: RunSeries) -> Iterator[VerdictReason]:
