@@ -35,7 +35,7 @@ def target_of(
 ) -> str | None:
     """Return the configured node that a raw ``Location`` header points to, or None. Never raises.
 
-    With ``http://127.0.0.1:6200`` among the ``nodes``, ``http://127.0.0.1:6200/api/v1/namespaces`` leads to that node.
+    With ``http://127.0.0.1:6200`` among the ``nodes``, ``http://127.0.0.1:6200/any/path`` leads to that node.
     So does ``http://localhost:6200/``, because the loopback interface has several names. ``aliases`` maps further
     addresses to nodes. A relative reference is resolved against ``request_url``.
 

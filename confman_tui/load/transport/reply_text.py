@@ -47,7 +47,7 @@ _ENCODED_TEXT = re.compile(r"(?:[A-Za-z0-9+/%]|\\+[u/]){8,}(?:=+(?![\w(]))?")
 """What may be base64, also with the escapes of a URL or of JSON, such as ``q3Zr8/kX0aPw``."""
 _WORD_OR_NUMBER = re.compile(r"[A-Z]?[a-z]+|[A-Z]+|\d+")
 _ID_OR_PATH = re.compile(r"[0-9a-f]{,16}|[0-9A-Z]{,16}|[a-z0-9]*/[a-z0-9/]*")
-"""Texts that look random but are no values, such as the member ID ``8e9e05c52164694d`` or ``/v1/sys/leader``."""
+"""Texts that look random but are no values, such as the member ID ``8e9e05c52164694d`` or ``/v1/node/leader``."""
 _OWN_JSON_OR_BYTE_LIST = re.compile(r'\{\\*"revision\\*": ?\\*"(?:.*\}(?![,\]])|.*)|\[(?:\d{1,3},? ?){8,}+\]?')
 """A value of --payload-kind json, such as ``{"revision":"00a1b2c3d4e5","backends":[]}``, or a value printed as bytes,
 such as ``[113 51 90 114 56 47 107 88]``."""
