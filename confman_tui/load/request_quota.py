@@ -1,8 +1,16 @@
 """Ends a run with ``--count`` after exactly so many requests.
 
 Each process has a quota: the whole count or, with workers, its share. A user takes one from it just before it sends a
-request of the measured window, and sends nothing more once it is used up. The window ends when as many have ended or,
-if an open loop sends them all on time, with the time in which they were due (see `metrics.adjusted_window`).
+request of the measured window, and sends nothing more once the quota is used up. When the window ends depends on the
+kind of load:
+
+- In a closed loop, each user sends its next request after a response. The window ends with the last response.
+- In an open loop (``--rate``), requests are due on a schedule. If all are sent on time, the window ends with the
+  schedule: 100 requests at 50/s take 2 s, even if the last response comes after 3.48 s.
+- If an open loop's requests still wait for a free user when the schedule is over, it has *fallen behind*. Its window
+  then ends with the last response too: 100 requests at 1,000/s take 20 s on a server that serves 5/s.
+
+`confman_tui.load.run` ends the window, and `confman_tui.load.metrics.adjusted_window` corrects its edges afterwards.
 
 One request is one entry in the results, whatever became of it. Its redirects and logins are part of it. The read that
 follows a compare-and-swap's conflict is a request of its own, and so is one that a plug-in could not build.
@@ -25,7 +33,8 @@ class RequestQuota:
     def __init__(self, count: int, schedule: CountedSchedule | None = None) -> None:
         self.count = count
         self.ends_with_last_response = schedule is None
-        """Set for an open loop too, once it has fallen behind its schedule."""
+        """True for a closed loop. For an open loop it begins as False, and `confman_tui.load.run` sets it if the quota
+        is not used up shortly after `all_due_at`."""
         self._schedule = schedule
         self._think_s = 0.0
         """The think time of all users in the window. What follows a user's last request is left out."""
@@ -36,6 +45,7 @@ class RequestQuota:
         self._last_response_s = 0.0
         self._window = MeasuredWindow(inf)
         self._latest_think_s: dict[int, float] = {}
+        """Each user's latest think time, which is added to `_think_s` only if the user sends another request."""
 
     def begin(self, window: MeasuredWindow) -> None:
         self._window = window
@@ -46,7 +56,7 @@ class RequestQuota:
 
     @property
     def all_due_at(self) -> float:
-        """When the time for an open loop's requests is over. A change of the rate moves it."""
+        """The time at which an open loop's schedule is over. A change of the rate moves it."""
         return self._window.start + self._scheduled_s
 
     @property
@@ -54,7 +64,10 @@ class RequestQuota:
         return 0.0 if self._schedule is None else self._schedule.length_s
 
     def take(self, user: int, began: float) -> bool:
-        """Return whether the user may send a request that begins, or was due, at this time. A warm-up's are free."""
+        """Take one request from the quota, and return whether the user may send it.
+
+        ``began`` is when the request begins or, in an open loop, was due. The warm-up's requests need no quota.
+        """
         if began < self._window.warmup_requests_before:
             return True
         if self._taken == self.count:
@@ -80,6 +93,12 @@ class RequestQuota:
         return self.ends_with_last_response
 
     def added_to(self, load_end: LoadEnd) -> LoadEnd:
+        """Return ``load_end``, the process's report at the end of its load, with what only the quota knows.
+
+        The reports of all processes are merged, and give the run's mean think time and its corrected window. The times
+        of the last response and of the schedule are left out if a stop or a duration ended the run before all requests
+        had ended. The window then stays as it was recorded.
+        """
         load_end = structs.replace(load_end, think_s=self._think_s, senders=len(self._senders))
         if self._ended < self.count:
             return load_end

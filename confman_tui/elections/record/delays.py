@@ -3,6 +3,10 @@
 Each rule names a period, and needs events that show it. The periods don't overlap; time that no rule explains is left
 out. Counters from metrics have neither a term nor an exact time, so no rule uses them.
 
+Times are seconds since the election's *origin*: the injected fault or, without one, the last moment at which the old
+leader was seen to work. DotNext is the Raft library of .NET. Unlike the other libraries, it waits for every member's
+reply even if it has a majority, so a *silent* member, such as a paused one, costs it a request's timeout in each step.
+
 Example: the leader is killed. Two nodes campaign for term 3 at 1.1 s and reject each other, one campaigns for term 4 at
 2.9 s and wins, and the first write follows at 4.0 s. The delays are the timeout (1.1 s), a split vote (1.8 s) and a
 slow leader (1.1 s). Polls alone would show that term 3 began and that no leader was seen in it, but not who campaigned.
@@ -169,6 +173,19 @@ class _DelayFinder:
         return election.fault.node == election.old_leader and election.fault.kind in _SILENCING_FAULTS
 
     def _detection(self) -> Iterator[ElectionDelay]:
+        """Yield the time from the origin until a follower was first seen to give up the old leader.
+
+        This is the fallback where events are missing, no campaign is known, or the old leader was not silent.
+
+        - The old leader was killed, and polls first show a new term at 1.2 s. Its followers heard nothing, and no
+          pre-vote waited for it, so the 1.2 s are the election timeout.
+        - The old leader was only slowed, and a follower campaigns at 9 s. Heartbeats may have arrived meanwhile, so the
+          9 s are called detection, and not a timeout.
+        - Without an injected fault, the moment of the failure is not known. Detection is then named only if it came
+          more than `MIN_SLOW_START_S` after polls had shown the leader to be lost (``lost_s``).
+
+        A leadership transfer waits for no timeout, and has no such delay.
+        """
         election = self._election
         detection = first_detection(election)
         if detection is None or detection not in self._events or election.may_be_transfer:
@@ -223,7 +240,19 @@ class _DelayFinder:
     # -- the winner's term
 
     def _silent_waits(self) -> _SilentWaits:
-        """Time the winner's waits for a silent member. Only DotNext waits for replies once it has a majority."""
+        """Time the winner's waits for a silent member. Only DotNext waits for replies once it has a majority.
+
+        The winner can wait three times. Each wait ends with a request's timeout, and the next step follows at once.
+        Suppose that a is paused at 0 s, and that b's requests to a time out after 1.5 s:
+
+            wait           timeout    next step
+            pre-vote       3.30 s     b campaigns at 3.31 s
+            vote           4.81 s     b wins at 4.82 s
+            replication    6.32 s     the first write at 6.35 s
+
+        The vote is timed first, since its start (the campaign) and its end are both logged. Its length, 1.5 s, is taken
+        as the request timeout, against which the other two waits are checked.
+        """
         win = self._win
         own = [event for event in self._events if event.node == win.node and event.term == win.term]
         campaign = next((event for event in own if event.kind is ElectionEventKind.CAMPAIGN), None)
@@ -233,15 +262,23 @@ class _DelayFinder:
         if in_vote is None:
             return _SilentWaits()
         waits = _SilentWaits(in_vote.peer, vote_s=in_vote.at_s - campaign.at_s)
+        # A pre-vote that began after `_since_s` can't time out before `_since_s + vote_s`. The call adds half of
+        # `_RELEASED_WITHIN_S` back, so the timeout may be 0.2 s earlier than that.
         if self._timeout_that_released(campaign.at_s, self._since_s + waits.vote_s - _RELEASED_WITHIN_S):
             waits = replace(waits, pre_vote_s=waits.vote_s)  # a pre-vote logs no start, but has the same timeout
         in_replication = self._timeout_that_released(self._served_s(), win.at_s)
+        # A request that was sent at the win times out about `vote_s` later. A later timeout is another request's.
         if in_replication is not None and in_replication.at_s - win.at_s < waits.vote_s + _RELEASED_WITHIN_S:
             waits = replace(waits, replication_s=in_replication.at_s - win.at_s)
         return waits
 
     def _timeout_that_released(self, step_s: float, began_s: float) -> ElectionEvent | None:
-        """Return the winner's request that timed out just before a step, and long after the wait for it began."""
+        """Return the timeout of a winner's request that held up the step at ``step_s``; None if there is none.
+
+        The timeout must lie between 0.4 s before the step and 0.05 s after it. With a win at 4.82 s, a timeout at
+        4.81 s has released the win, while a timeout at 4.0 s has not. It must also come at least 0.2 s after
+        ``began_s``, the start of the wait: a request that times out sooner was sent before this wait.
+        """
         earliest_s = max(step_s - _RELEASED_WITHIN_S, began_s + _RELEASED_WITHIN_S / 2)
         for event in self._election.events:
             is_own = event.kind is ElectionEventKind.NO_REPLY and event.node == self._win.node
@@ -265,13 +302,22 @@ class _DelayFinder:
                 yield ElectionDelay(DelayKind.VOTING, seconds, count=election.rounds if is_counted else 0)
 
     def _served_s(self) -> float:
-        """Return until when the winner is known not to have served. A late write alone may only have been sent late."""
+        """Return until when the winner is known not to have served.
+
+        Suppose that b wins at 1.0 s, and the first write is acknowledged at 3.0 s. That write may only have been sent
+        late. So it counts only if a write downtime was measured, and precisely enough:
+
+        - With a downtime known to within 0.02 s, writes were impossible until about 3.0 s, which is the result.
+        - With a downtime known only to within 1.0 s, or with none, b may have served much sooner. The result is the
+          time at which b was seen to serve, or else its win, but no later than the first write.
+        """
         election = self._election
         servings = (event for event in election.events if event.kind is ElectionEventKind.SERVING)
         dated = (event for event in servings if event.uncertainty_s <= MAX_UNCERTAINTY_S)
         served_s = max((event.at_s for event in dated if event.node == self._win.node), default=self._win.at_s)
         if election.first_write_s is None:
             return served_s
+        # The downtime's margin of error must be less than a quarter of the time that is blamed on the winner.
         is_proven = (
             election.without_writes_s is not None
             and 4 * election.write_uncertainty_s < election.first_write_s - self._win.at_s

@@ -1,13 +1,23 @@
 """Builds a result's *remarks*: the warnings, notes and passed checks below its numbers.
 
-A check yields a `Finding`. The findings that count for the verdict are its *reasons*, and one reason may be the *cause*
-of others. They become remarks in two steps:
+A check yields a `Finding`, which consists of *statements*: one fact each. The findings that count for the verdict are
+its *reasons*, and one reason may be a *consequence* of another. Findings become remarks in two steps:
 
-1. `remarks_of` makes a warning of each reason, except that a consequence is only named in its cause's warning. Any
-   other finding becomes a note or a passed check. So a new check or reason needs no change here.
+1. `remarks_of` makes a remark of each reason, except that a consequence is only named in the remark of the reason that
+   it follows from. Any other finding becomes a note or a passed check. So a new check or reason needs no change here.
 2. `remark_fields` merges what several runs have in common, and sorts the remarks into the fields of a page.
 
-On a page, "warnings" also include failures and inconclusive checks. A remark's ``where`` names the runs that have it.
+A remark's ``where`` names the runs that have it. Its *proof* is its full text, evidence and example. A brief page
+*folds* (hides) the proof of a warning or note, but never that of a failure.
+
+Three words have two meanings each:
+
+- `VerdictReason.cause` is the finding that a consequence follows from. `Remark.cause` is simply the remark's sentence,
+  and `Remark.short_cause` is the sentence that is shown while the proof is folded.
+- A finding's or remark's *label* says what was found, without numbers, such as ``not steady``. A *run's label* is its
+  name on a page of several runs, such as ``write-10u``; it goes into ``where``.
+- The status ``"warning"`` is for a reason that causes no exit code. A page's field ``warnings`` is wider: it also holds
+  the failed and inconclusive remarks.
 """
 
 from __future__ import annotations
@@ -72,9 +82,9 @@ class RemarkContext(msgspec.Struct, frozen=True):
 def remarks_of(
     reasons: Sequence[VerdictReason], findings: Iterable[Finding], context: RemarkContext, *, with_parts: bool = False
 ) -> list[Remark]:
-    """Return a warning for each reason, and a note or passed check for each other one of ``findings``.
+    """Return the remarks on the ``reasons``, and a note or passed check for each finding whose check gave no reason.
 
-    ``with_parts``: each warning names the part of the command that has it, such as a scenario.
+    ``with_parts``: each reason's remark names the part of the command that has the reason, such as a scenario.
     """
     remarks = [
         _reason_remark(reason, consequences, context, with_part=with_parts)
@@ -85,7 +95,7 @@ def remarks_of(
         shown = shown_finding(finding, context.results, context.names, with_lost_count=False)
         if not finding.check or not shown.summary:
             continue
-        if finding.check in checks_with_warning or finding.check == STALL:  # a stall has a tile
+        if finding.check in checks_with_warning or finding.check == STALL:  # a stall is among the page's numbers
             continue
         status: Status = "passed" if shown.status is FindingStatus.PASSED else "note"
         remark = _finding_remark(shown, status)
@@ -102,8 +112,11 @@ def finding_remarks(findings: Iterable[Finding], names: NodeNames = NO_NAMES) ->
 
 
 def remark_fields(remarks: Iterable[Remark], all_runs: Sequence[str] = ()) -> dict[str, Any]:
-    """Return a page's ``warnings``, ``notes`` and ``passed_checks``. One cause is said once, with the runs that have
-    it. Many runs are counted instead, if the labels of ``all_runs`` are given."""
+    """Return a page's ``warnings``, ``notes`` and ``passed_checks``.
+
+    A sentence that several runs share is said once, with the runs that have it. If ``all_runs`` gives the labels of all
+    runs on the page, a long list of runs becomes a count, such as ``4 of 5 runs``.
+    """
     by_cause: dict[tuple[str, Status, str], list[Remark]] = {}
     for remark in _with_each_warning_once(list(remarks), all_runs):
         by_cause.setdefault((remark.check, remark.status, remark.cause), []).append(remark)
@@ -122,12 +135,11 @@ def _severity_rank(status: Status) -> int:
 
 
 def _with_each_warning_once(remarks: Sequence[Remark], all_runs: Sequence[str]) -> Iterator[Remark]:
-    """Merge the remarks of several runs that have the same label, if one of them is a warning.
+    """Merge the remarks of several runs that have the same `Remark.label`, if one of these remarks is a warning.
 
-    A label is a warning without its numbers. If three trials of a capacity search each warn of a busy machine, with
-    different numbers, the page has one warning that names all three. It takes the place of the first. A run that has
-    the label only as a note is mentioned in that warning's evidence. Failures have no label, so they are never merged
-    here.
+    If three trials of a capacity search each warn of a busy machine, with different numbers, the page has one warning
+    that names all three. It takes the place of the first. A run that has the label only on a note is mentioned in that
+    warning's evidence. Failures have no label, so they are never merged here.
     """
     for remark in remarks:
         if not (remark.label and remark.where):
@@ -190,7 +202,7 @@ def _with_places(shared: Remark, remarks: Sequence[Remark], all_runs: Sequence[s
 
 
 def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
-    """Return one run's warnings and notes for a page of several runs."""
+    """Return one run's remarks for a page of several runs: without passed checks, and with its label in ``where``."""
     labelled = []
     for remark in remarks:
         if remark.status != "passed":
@@ -291,6 +303,7 @@ def _with_state_of_its_nodes(remark: Remark, finding: Finding, run: ScenarioResu
 
 
 def _nodes_left_down(finding: Finding) -> frozenset[str]:
+    """Return the finding's nodes if it says only that faults on them were not undone; see `without_past_absences`."""
     says_only_that = all(statement.kind == FaultNotUndone.kind for statement in finding.statements)
     return frozenset(finding.nodes if says_only_that else ())
 
@@ -305,7 +318,12 @@ def without_past_absences(of_runs: Iterable[Remark], of_command: Sequence[Remark
 
 
 def _short_cause(finding: Finding, status: Status, names: NodeNames) -> str:
-    """Return the finding's short text, with its check's name unless it is a warning with a single statement."""
+    """Return the sentence that is shown while the remark's proof is folded; empty if there is no shorter one.
+
+    A folded remark is shown without its ``check``, so this text has to name the check itself, as in the note
+    ``unsynced data: 900 B lost in 1 kill of a node``. The exception is a warning with a single statement, whose
+    short sentence is worded to stand alone, such as ``no leader for 12.0 s``.
+    """
     short = short_finding_text(finding, names)
     if not short or (status == "warning" and len(finding.statements) == 1):
         return short
@@ -378,6 +396,7 @@ def redirect_remarks(results: Sequence[ScenarioResult]) -> Iterator[Remark]:
 
 
 def _is_often_redirected_locustfile(run: ScenarioResult) -> bool:
+    # `named` holds a locustfile's requests by name, such as "GET /config". It is empty for any other run.
     return bool(run.outcome.named) and run.outcome.redirected > _MAX_REDIRECTED_SHARE * run.outcome.requests
 
 

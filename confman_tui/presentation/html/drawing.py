@@ -1,4 +1,7 @@
-"""Draws graphs and swimlanes as SVG.
+"""Draws the HTML report's graphs and swimlanes as SVG.
+
+`confman_tui.presentation.graphs.graph` describes them as plain values. A *mark* is a vertical line at one value, such
+as a fault's time or the p99, or a shaded *band* over a period. A *role* is the key that selects a colour.
 
 A chart has three layers:
 
@@ -8,7 +11,7 @@ A chart has three layers:
 
 Time graphs share one axis, so that the HTML report's script can zoom them together. To zoom, the script narrows the
 plot's view box, and moves each label to the time in its ``data-t`` attribute. Labels are outside the plot so that
-zooming does not stretch their letters.
+zooming does not stretch their letters. Other graphs, such as latency by percentile, are never zoomed.
 """
 
 from __future__ import annotations
@@ -72,6 +75,12 @@ class SvgChart(msgspec.Struct, frozen=True):
 
 
 def draw_graph(graph: Graph, height: float = 180) -> SvgChart:
+    """Draw a graph's lines in front of its marks.
+
+    A graph that is never zoomed has each mark's text, such as ``p99``, as a static element beside the mark. On a time
+    graph, static text would stay behind when zooming moves its mark. There, only bands get a text, in the layer of
+    labels; faults are named above the swimlanes, which have the same axis.
+    """
     plot = [_draw_mark(mark, graph.x, height) for mark in graph.marks]
     for line in graph.lines:
         plot += _draw_line(line, graph, height)
@@ -133,7 +142,11 @@ def _assemble_svg(
     left_margin: float = LEFT,
     labels: Sequence[Markup] = (),
 ) -> Markup:
-    """Put a chart's layers together, and add its horizontal axis."""
+    """Put a chart's layers together, and add its horizontal axis.
+
+    A time graph's plot clips its content, as a nested SVG does by default: after zooming in, the rest of the run would
+    otherwise cover the margins. Any other plot may overflow, so that a dot on its edge is not cut in half.
+    """
     is_over_time = x.unit is AxisUnit.SECONDS
     bottom = TOP + height
     plot = tag(
@@ -237,6 +250,7 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
 
     if line.kind == "area":
         floor = [in_plot(point) for point in line.floor] or [(x, height) for x, _ in points]
+        # `path_data` begins with "h0", a step of length zero that makes a lone point a dot. A fill has no use for it.
         outline = path_data([*points_and_gaps, *reversed(floor)]).replace("h0", "") + "Z"
         yield tag("path", d=outline, fill=colour(line.role), fill_opacity=0.2)
     if line.kind in ("line", "area"):

@@ -1,4 +1,9 @@
-"""Actions that open the run history, compare runs and mark their rows, and replay a saved run in a child process."""
+"""Actions that open the run history, compare runs and mark their rows, and replay a saved run in a child process.
+
+The key ``C`` compares a run with the previous comparable saved run. The dashboard also makes that comparison unasked,
+in the background, for each finished row of its table. If the run is better or worse, its row gets a *mark* that says so
+(`ComparisonMark`). Pressing ``C`` then shows the numbers behind the mark.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +39,7 @@ _TERMINATE_TIMEOUT_S = 2.0
 
 class HistoryActions(BaseApp):
     _compared_results: tuple[ScenarioResult, ...] = ()
-    """The rows' results whose marks are known, or are being looked for."""
+    """The rows' results whose marks are known, or are being looked for. Replacing this tuple cancels that search."""
 
     def action_history(self) -> None:
         if self.screen is not self.dashboard:
@@ -48,12 +53,15 @@ class HistoryActions(BaseApp):
         self.push_screen(screen, lambda _: self._renew_marks())
 
     def _renew_marks(self) -> None:
-        """In the history, runs can be deleted or labelled, which changes what a row is compared with."""
+        """Find all marks again after the history closes: deleting or labelling runs changes what is compared."""
         self._compared_results = ()
         self.update_marks()
 
     def update_marks(self) -> None:
-        """Mark the rows on which ``C`` has a verdict, if there are new results and ``C`` could compare them now."""
+        """Start a search for the rows' marks, if the session is idle and the rows' results have changed.
+
+        The app calls this after each batch of events, so most calls do nothing.
+        """
         if not self._may_compare():
             self._compared_results = ()
             return
@@ -64,6 +72,13 @@ class HistoryActions(BaseApp):
             self.run_worker(cast("WorkType[None]", self._mark_rows), group="marks", exclusive=True)
 
     def _may_compare(self) -> bool:
+        """Return whether to look for marks now. That reads saved runs, which takes CPU, so it is not done:
+
+        - while a run or its checks are in progress, or further scenarios wait for their turn: it would slow their load;
+        - in a session that runs a single command, such as ``drill``, or while quitting: the dashboard closes as soon as
+          that is done;
+        - in a replay, which has no key ``C``.
+        """
         state = self.state
         has_key = "compare" in self.KEY_TABLE.by_id
         return has_key and not (state.busy or state.pending_scenarios or state.command or self.quit_started_at)
@@ -72,7 +87,7 @@ class HistoryActions(BaseApp):
         results = self._compared_results
         store = RunHistoryStore(self.options.output_dir)
 
-        def is_wanted() -> bool:
+        def is_wanted() -> bool:  # False once a run has begun, or a newer search has replaced this one
             return self._compared_results is results
 
         def find() -> dict[str, ComparisonMark]:
@@ -102,6 +117,7 @@ class HistoryActions(BaseApp):
             self._saved_run_tasks().report_by_id(run_id)
 
     def _saved_id_or_warn(self, run_id: str | None) -> str | None:
+        """Return ``run_id``, after a warning if it is None (the run has not ended) or empty (it was not saved)."""
         if not run_id:
             self.toast("This run has not ended yet." if run_id is None else "This run was not saved.", "warning")
         return run_id

@@ -1,4 +1,14 @@
-"""Loads, compares and reports on saved runs. These functions block on files, so call them on a worker thread."""
+"""Loads, compares and reports on saved runs. These functions block on files, so call them on a worker thread.
+
+A saved run is one run of one *scenario*, such as ``write-10u``. Its manifest can tie it to other runs in three ways:
+
+- A *group* is the repeats of one scenario, as from ``--repeat 3``.
+- A *suite* is the scenarios that were started together, as the default ones are.
+- A *label* is a name that the user gives to runs, such as ``before``. Runs of one scenario with the same label count as
+  repeats too.
+
+Each side of a comparison is a run together with its repeats.
+"""
 
 from __future__ import annotations
 
@@ -75,7 +85,7 @@ def load_run(stored: StoredRun) -> OpenedHistoryRun:
     """Load a run's results. Unreadable files are listed as problems, and the rest is returned."""
     run = open_history_run(stored)
     outcome = run.result.outcome if run.result else None
-    # decoded here, which also caches it for the graph
+    # A damaged histogram decodes to no buckets. "bar" only names a graph's style, and does not affect this check.
     if outcome and outcome.max_us and outcome.histogram and not Latencies.decode(outcome.histogram, "bar").buckets:
         run.problems += ("the histogram of its latencies is damaged, and left out",)
     return run
@@ -115,9 +125,12 @@ def load_comparison_with_previous(
 def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
     """Return the latest earlier run that ``compare`` accepts without ``--anyway``.
 
-    The run's own repeats are passed over: run 3 of ``--repeat 3`` is not compared with run 2, which measured the same
-    thing. For a suite's run, the run of the previous suite is tried first, even if a single run of that scenario is
-    newer.
+    The candidates are the earlier runs of the same scenario and kind, newest first, with two exceptions:
+
+    - The run's own group is left out: run 3 of ``--repeat 3`` is not compared with run 2, which measured the same
+      thing.
+    - If the run is in a suite, the previous suite's runs come first. So ``write-10u`` of today's suite is compared with
+      ``write-10u`` of yesterday's suite, even if that scenario ran by itself in between.
 
     Raises `NoComparableRunError` if there is no such run. Its text says what rules out the first run that was tried.
     """
@@ -129,6 +142,7 @@ def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
     ]
     if own.suite:
         _, suites = suite_and_candidates(store, suites_among(store.runs()), own.suite)
+        # suites[0] is the previous suite. The sort is stable, so the other runs stay newest first.
         earlier.sort(key=lambda other: not (suites and other.suite == suites[0].id))
     obstacles = []
     for other in run.siblings(earlier[:MAX_RUNS_TRIED]):
@@ -154,7 +168,10 @@ def _short_obstacle_text(error: UsageError) -> str:
 
 
 def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
-    """Return ``run`` and the runs of its label or ``--repeat`` group, unless ``other`` is in that group too."""
+    """Return one side of a comparison: ``run`` and the runs of its label or, failing that, of its group.
+
+    A label or group that ``other`` has too is not used, since the same runs would then be on both sides.
+    """
     mine = run.manifest
     theirs = other.manifest
     if mine.label and mine.label != theirs.label:
@@ -191,6 +208,8 @@ def save_report(
 
 @dataclass(frozen=True, slots=True)
 class GraphData:
+    """What the graphs of a saved run are drawn from."""
+
     history: History = field(default_factory=History)
     span: tuple[float, float] | None = None
     """The run's (start, end) in epoch seconds, including the warm-up; None if unknown."""
@@ -199,7 +218,15 @@ class GraphData:
 
 
 def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop) -> GraphData:
-    """Read the run's events, until ``stop`` is set. Call this on a thread: 100,000 events take seconds."""
+    """Read the run's events, until ``stop`` is set. Call this on a thread: 100,000 events take seconds.
+
+    The span of the graphs' time axis comes from the best source that the run has:
+
+    - A run with a result spans from its first request to its end.
+    - A watch (``confman-tui watch``) has no result. It spans from the first view of the cluster to the end in its
+      manifest or, if the program was killed, to the last view.
+    - Any other run, such as one that was killed before its result was saved, spans the samples in its event log.
+    """
     try:
         reader = EventsReader(stored.path(EVENT_LOG_NAME))
         history, span = _build_history(reader, stop)
@@ -208,7 +235,7 @@ def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop
     manifest = stored.manifest
     if manifest.kind is RunKind.WATCH and (view := history.timeline.watched.view) is not None:
         span = (history.timeline.watched.started_at or manifest.started, max(manifest.ended or 0.0, view.at))
-        history.timeline.extend_to(span[1])
+        history.timeline.extend_to(span[1])  # only changes are recorded, so the last states hold until the end
     if result is not None:
         span = (first_request_at(result), result.outcome.ended)
     return GraphData(history, span, reader.skipped_parts_warning)
