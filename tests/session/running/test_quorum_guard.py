@@ -66,6 +66,21 @@ class LastStep:
         "a slow node still votes": ("slow node:2 by 1s @1s; kill node:3 @2s", "Lff", False),
         "the node between a partition's ends": ("partition node:2 from node:3 @1s; kill node:1 @2s", "Lff", True),
         "an end of a partition": ("partition node:2 from node:3 @1s; kill node:3 @2s", "Lff", False),
+        "two partitions of one node": (
+            "partition node:2 from node:3 @1s; partition node:4 from node:3 @1s; kill node:5 @2s",
+            "Lffff",
+            False,
+        ),
+        "two partitions of four nodes": (
+            "partition node:2 from node:3 @1s; partition node:4 from node:1 @1s; kill node:5 @2s",
+            "Lffff",
+            True,
+        ),
+        "a partition from a node that is paused later": (
+            "partition node:2 from node:3 @1s; pause node:3 @2s; kill node:5 @3s",
+            "Lfsff",
+            False,
+        ),
         "majority": ("kill majority @1s", "Lff", True),
         "all": ("kill all @1s", "Lff", True),
     },

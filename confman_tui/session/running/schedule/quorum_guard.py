@@ -109,14 +109,18 @@ class QuorumGuard:
         if step.target in (MAJORITY, ALL) or not self._guards_quorum:
             return True
         membership = self._log.view.membership
-        # A partition costs one of its two ends. If ``node`` is one of them, it costs no further voter.
-        overlapping = {
-            node if node in active.cycle.fault.nodes else active.cycle.node
+        overlapping = [
+            active.cycle.fault
             for active in self._progress.in_effect
             if active.is_meant_to_overlap(step, number)
             if active.cycle.fault.kind.removes_node or active.cycle.fault.kind is FaultKind.PARTITION
-        }
-        planned_left = len(membership.voters) - membership.votes({*overlapping, node})
+        ]
+        # A partition costs either of its two ends, and we take the choice that leaves the most voters. If a and c are
+        # both cut from b, only b is lost.
+        possible_losses = {frozenset({node})}
+        for fault in overlapping:
+            possible_losses = {lost | {end} for lost in possible_losses for end in fault.nodes}
+        planned_left = len(membership.voters) - min(map(membership.votes, possible_losses))
         return bool(overlapping) and planned_left < membership.quorum
 
     @property
