@@ -14,6 +14,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.guards import input_queue
+from confman_tui.tui.keys.table import NO_KEY
 from confman_tui.tui.saved_runs import row_marks
 from confman_tui.tui.saved_runs.reading import load_comparison_with_previous
 from confman_tui.tui.saved_runs.row_marks import find_marks, mark_of
@@ -147,8 +148,9 @@ def test_the_hint_names_the_key_that_the_scenario_has_and_else_the_capacity_sear
     stress = state.rows["write-stress-10u"]
     stress.scenario = replace(stress.scenario, key="w")
     assert pace_text(state, state.rows["mixed-10u"]) == "think time; key w writes without pauses"
-    stress.scenario = replace(stress.scenario, key="")
-    assert pace_text(state, state.rows["mixed-10u"]) == "think time; z finds the limit"
+    for no_key in ("", NO_KEY):
+        stress.scenario = replace(stress.scenario, key=no_key)
+        assert pace_text(state, state.rows["mixed-10u"]) == "think time; z finds the limit"
 
 
 @pytest.mark.heavy

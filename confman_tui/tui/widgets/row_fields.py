@@ -40,8 +40,8 @@ def pace_text(state: UiState, row: Row) -> str:
     if row.status is RowStatus.RUNNING or state.is_replay or state.command:
         return "think time"
     keys = {supported.scenario.name: supported.scenario.key for supported in state.supported_rows}
-    key = keys.get(_WRITES_WITHOUT_THINK_TIME, NO_KEY)
-    if key != NO_KEY and row.scenario.write_share:
+    key = keys.get(_WRITES_WITHOUT_THINK_TIME)
+    if key and key != NO_KEY and row.scenario.write_share:
         return f"think time; key {key} writes without pauses"
     return f"think time; {shown_key('capacity', state.keymap)} finds the limit"
 
