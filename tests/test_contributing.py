@@ -66,7 +66,7 @@ def insert_line(path, line, *, after):
 def test_the_recipe_for_a_scenario_works_as_it_is_written(tmp_path):
     recipe = TEXT.partition("**A scenario.**")[2].partition("\n**")[0]
     blocks = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", recipe))
-    assert list(blocks) == ["python", "markdown", "sh"]
+    assert list(blocks) == ["text", "markdown", "sh"]
     if blocks["markdown"] in (TOP / "confman_tui/docs/load.md").read_text(encoding="utf-8"):
         pytest.skip("the recipe has been applied to this tree")
 
@@ -77,7 +77,7 @@ def test_the_recipe_for_a_scenario_works_as_it_is_written(tmp_path):
         shutil.copy(TOP / file, copy)
     rows_of_catalogue = r"\nCATALOGUE: .*\n(    .*\n)+"
     rows_of_table = r"\n\| scenario \| users .*\n(\|.*\n)+"
-    insert_line(copy / "confman_tui/settings/scenarios.py", f"    {blocks['python']}", after=rows_of_catalogue)
+    insert_line(copy / "confman_tui/settings/scenarios.py", f"    {blocks['text']}", after=rows_of_catalogue)
     insert_line(copy / "confman_tui/docs/load.md", blocks["markdown"], after=rows_of_table)
 
     _python, *command = shlex.split(blocks["sh"])
