@@ -82,14 +82,24 @@ def test_the_status_of_a_reason_follows_from_its_exit_code(exit_code, status):
     {
         "its own": (two_leaders(), Reason.TWO_LEADERS),
         "a check without any": (Finding("leases", FindingStatus.FAILED), "leases failed"),
-        "a saved reason": (Finding.of_saved_reason(ExitReason(3, "text", Reason.NO_LEADER)), Reason.NO_LEADER),
-        "a saved reason without any": (Finding.of_saved_reason(ExitReason(3, "text")), Reason.ABORTED),
-        "an excused failure": (two_leaders().as_warning(), Reason.TWO_LEADERS),
-        "an excuse with another": (two_leaders().as_warning(Reason.STOPPED_EARLY), Reason.STOPPED_EARLY),
     },
 )
 def test_the_word_that_a_verdict_saves(finding, word):
     assert (finding.word, finding.affects_verdict) == (word, True)
+
+
+@pytest.mark.parametrize(("saved", "word"), [(Reason.NO_LEADER, Reason.NO_LEADER), (Reason.NONE, Reason.ABORTED)])
+def test_a_saved_reason_without_a_word_is_an_abort(saved, word):
+    finding = Finding.of_saved_reason(ExitReason(3, "text", saved))
+    assert (finding.word, finding.affects_verdict) == (word, True)
+
+
+@pytest.mark.parametrize(
+    ("excuse", "word"), [(Reason.NONE, Reason.TWO_LEADERS), (Reason.STOPPED_EARLY, Reason.STOPPED_EARLY)]
+)
+def test_an_excused_failure_keeps_its_word_unless_the_excuse_has_one(excuse, word):
+    warning = two_leaders().as_warning(excuse)
+    assert (warning.word, warning.exit_code, warning.affects_verdict) == (word, errors.EXIT_OK, True)
 
 
 @cases(

@@ -84,17 +84,18 @@ def exported(kind, value, outcome=WriteOutcome.ACKNOWLEDGED, *, expected=NO_VALU
 
 
 @cases(
-    ("lines", "values"),
+    ("kind", "value", "details", "values"),
     {
-        "a write": (exported(Kind.REGISTER_WRITE, 3), [3, 3]),
-        "a delete": (exported(Kind.REGISTER_WRITE, NO_VALUE), [None, None]),
-        "a read": (exported(Kind.REGISTER_READ, 3), [None, 3]),
-        "a failed read": (exported(Kind.REGISTER_READ, 3, WriteOutcome.REFUSED), [None, None]),
-        "a swap": (exported(Kind.CAS, 4, expected=3), [[3, 4], [3, 4]]),
-        "the first swap": (exported(Kind.CAS, 1), [[None, 1], [None, 1]]),
+        "a write": (Kind.REGISTER_WRITE, 3, {}, [3, 3]),
+        "a delete": (Kind.REGISTER_WRITE, NO_VALUE, {}, [None, None]),
+        "a read": (Kind.REGISTER_READ, 3, {}, [None, 3]),
+        "a failed read": (Kind.REGISTER_READ, 3, {"outcome": WriteOutcome.REFUSED}, [None, None]),
+        "a swap": (Kind.CAS, 4, {"expected": 3}, [[3, 4], [3, 4]]),
+        "the first swap": (Kind.CAS, 1, {}, [[None, 1], [None, 1]]),
     },
 )
-def test_the_values_of_an_exported_operation(lines, values):
+def test_the_values_of_an_exported_operation(kind, value, details, values):
+    lines = exported(kind, value, **details)
     assert [line["value"] for line in lines] == values
 
 

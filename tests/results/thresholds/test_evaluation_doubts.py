@@ -107,9 +107,11 @@ def test_indeterminate_writes_are_known_without_a_read_back():
         pytest.param("stall.max<3s", (None, 1), None, id="unknown beside passed"),
         pytest.param("stall.max<3s", (4, None), 4, id="failed beside unknown"),
         pytest.param("elections.count==1", (0, 1), 0, id="failed with the lower value"),
+        pytest.param("stall.max<3s", (1, 2), 2, id="both below an upper limit"),
+        pytest.param("write.count>3", (4, 5), 4, id="both above a lower limit"),
     ],
 )
-def test_of_two_repeats_the_worse_state_counts_whatever_the_values(text, values, worst):
+def test_of_two_repeats_the_worse_state_counts_and_then_the_worse_value(text, values, worst):
     first, second = (check_value(parse(text), value) for value in values)
     assert merge_worst_results([first], [second])[0].value == worst
     assert merge_worst_results([second], [first])[0].value == worst
