@@ -2,7 +2,7 @@
 
 import socket
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
 import pytest
@@ -12,6 +12,7 @@ from confman_tui.core.secret import Secret
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.settings.scenarios import ReadRouting
+from tests.support.http_server import LoopbackServer
 from tests.support.keys import ADMIN
 from tests.support.locustfile_runs import engine_for, locustfile_plan, run_locustfile, work_in
 from tests.support.lying_servers import LyingCluster
@@ -53,7 +54,7 @@ def start_service():
     started = []
 
     def start(tls_context=None):
-        service = ThreadingHTTPServer(("127.0.0.1", 0), _NoContent)
+        service = LoopbackServer(_NoContent)
         service.paths = []
         if tls_context is not None:
             service.socket = tls_context.wrap_socket(service.socket, server_side=True)

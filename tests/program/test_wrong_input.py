@@ -10,6 +10,7 @@ import threading
 import pytest
 
 from tests.support.hosted_program import run_hosted
+from tests.support.http_server import LoopbackServer
 from tests.support.program import PROGRAM, environment, run
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import DEADLINE_S
@@ -223,7 +224,7 @@ class _OtherServer(http.server.BaseHTTPRequestHandler):
 
 @pytest.mark.heavy
 def test_a_node_that_is_no_confman(tmp_path):
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), _OtherServer) as server:
+    with LoopbackServer(_OtherServer) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://127.0.0.1:{server.server_address[1]}"
         ended = run_hosted(["--headless", "--nodes", address], tmp_path)

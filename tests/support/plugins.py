@@ -9,8 +9,10 @@ import time
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
+
+from tests.support.http_server import LoopbackServer
 
 PAGE = Path(__file__).parents[2] / "confman_tui/docs/plugins.md"
 EXAMPLE = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), flags=re.DOTALL)[0]
@@ -166,10 +168,7 @@ def odd_store() -> Iterator[OddStore]:
         def log_message(self, *_: object) -> None:
             pass
 
-    class Server(ThreadingHTTPServer):
-        request_queue_size = 256
-
-    servers = [Server(("127.0.0.1", 0), Handler) for _ in range(3)]
+    servers = [LoopbackServer(Handler) for _ in range(3)]
     for server in servers:
         store.urls.append(f"http://127.0.0.1:{server.server_port}")
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()

@@ -8,8 +8,10 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
 from urllib.parse import urlsplit
+
+from tests.support.http_server import LoopbackServer
 
 _HOP_HEADERS = ("connection", "content-length", "transfer-encoding", "host")
 
@@ -90,10 +92,7 @@ def refusing_proxies(nodes: Sequence[str]) -> Iterator[Proxies]:
         def log_message(self, *_: object) -> None:
             pass
 
-    class Server(ThreadingHTTPServer):
-        request_queue_size = 256
-
-    servers = [Server(("127.0.0.1", 0), Handler) for _ in nodes]
+    servers = [LoopbackServer(Handler) for _ in nodes]
     proxies.urls += [f"http://127.0.0.1:{server.server_port}" for server in servers]
     for server in servers:
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
