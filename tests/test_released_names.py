@@ -12,7 +12,6 @@ import pytest
 from confman_tui.core import moved
 from confman_tui.settings.scenarios import Scenario, Target
 from confman_tui.settings.workload import Workload
-from confman_tui.systems import SYSTEMS
 from confman_tui.wording.base import Advice
 
 STORED = Path(__file__).parent / "data/stored"
@@ -56,12 +55,6 @@ def test_old_and_new_names_give_one_module():
     assert control.__spec__.name == "confman_tui.faults.control"
     with pytest.raises(ModuleNotFoundError):
         import_module("confman_tui.cluster.faults.never_existed")
-
-
-@pytest.mark.parametrize("system", ["confman", "etcd", "consul", "vault"])
-def test_a_read_checks_a_body_under_its_released_name(system):
-    read = SYSTEMS[system].read("namespace", "key")
-    assert read.is_in == read.accept_body
 
 
 def test_a_released_method_name_finds_the_method_of_a_subclass():

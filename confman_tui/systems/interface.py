@@ -29,7 +29,7 @@ class Meaning(StrEnum):
     """The classification of a node's response, independent of the system."""
 
     DONE = "done"
-    """Success, provided that the body confirms it (`Read.accept_body`, `Writer.is_done`)."""
+    """Success, provided that the body confirms it (`Read.is_in`, `Writer.is_done`)."""
     MISSING = "missing"
     """The key or namespace does not exist."""
     CONFLICT = "conflict"
@@ -194,7 +194,7 @@ class Read(Protocol):
     def request(self) -> HttpRequest:
         """The request. All reads of one consistency share the same method and headers objects."""
 
-    def accept_body(self, body: bytes | None) -> bool:
+    def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response contains this key, with the expected value if one was given."""
 
     def value(self, body: bytes) -> str | None:
@@ -400,7 +400,7 @@ class System(Protocol):
     def read(
         self, namespace: str, key: str, known: KnownValue | None = None, *, compared: int = 0, consistency: str = ""
     ) -> Read:
-        """Prepare a read of one key. An empty ``consistency`` means the system's default. `Read.accept_body` checks
+        """Prepare a read of one key. An empty ``consistency`` means the system's default. `Read.is_in` checks
         responses against the ``known`` value, if given; at most ``compared`` characters of it are kept in memory."""
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> HttpRequest | None:

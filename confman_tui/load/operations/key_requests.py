@@ -52,7 +52,7 @@ class _KeyRead:
 
     def accept_body(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response holds the key."""
-        return self._read.accept_body(body)
+        return self._read.is_in(body)
 
     def values_in(self, body: bytes) -> list[Entry]:
         value = self._read.value(body)
@@ -70,7 +70,7 @@ class _OptionalRead(_KeyRead):
     def accept_body(self, body: bytes | None) -> bool:
         """Return True if the body of a 200 response is valid: it either holds the key or reports the key as missing."""
         try:
-            return self._read.accept_body(body) or self._read.value(body or b"") is None
+            return self._read.is_in(body) or self._read.value(body or b"") is None
         except ValueError:
             return False
 

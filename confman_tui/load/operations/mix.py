@@ -8,10 +8,10 @@ from typing import Protocol
 
 from confman_tui.load.operations.cas_requests import CasRequests
 from confman_tui.load.operations.key_requests import KeyRequests
-from confman_tui.load.operations.reads_and_writes import WriteMaker
+from confman_tui.load.operations.reads_and_writes import SeededRead, WriteMaker
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.workload import KINDS_THAT_CHANGE_KEY_COUNT, OperationKind
-from confman_tui.systems.interface import HttpRequest, Read
+from confman_tui.systems.interface import HttpRequest
 from confman_tui.workloads.keyspace import weighted_chooser
 
 
@@ -34,7 +34,9 @@ RequestFactory = Callable[[], tuple[OperationKind, PreparedRequest]]
 """Returns the next request, and the operation that it is counted under."""
 
 
-def request_factories(plan: RunPlan, reads: Sequence[Read], writes: WriteMaker) -> dict[OperationKind, RequestFactory]:
+def request_factories(
+    plan: RunPlan, reads: Sequence[SeededRead], writes: WriteMaker
+) -> dict[OperationKind, RequestFactory]:
     get, put = OperationKind.GET, OperationKind.PUT
     makers: dict[OperationKind, RequestFactory] = {
         get: lambda: (get, reads[int(random.random() * len(reads))]),

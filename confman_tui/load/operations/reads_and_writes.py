@@ -47,10 +47,21 @@ def compared_seeded_bytes(plan: RunPlan) -> int:
     return max(_MIN_COMPARED_BYTES, _MAX_TOTAL_COMPARED_BYTES // max(len(plan.keys), 1))
 
 
-def seeded_key_reads(plan: RunPlan) -> tuple[Read, ...]:
+class SeededRead:
+    """A system's `Read` of a seeded key, as a `PreparedRequest`. Users implement `Read`, so its names are fixed."""
+
+    __slots__ = ("accept_body", "read", "request")
+
+    def __init__(self, read: Read) -> None:
+        self.read = read
+        self.request = read.request
+        self.accept_body = read.is_in
+
+
+def seeded_key_reads(plan: RunPlan) -> tuple[SeededRead, ...]:
     system, size = SYSTEMS[plan.access.system], plan.seeded_bytes
     compared = compared_seeded_bytes(plan)
-    return tuple(
+    reads = (
         system.read(
             *(namespace, key, KnownValue(size, partial(seeded_value, namespace, key)) if size else None),
             compared=compared,
@@ -58,6 +69,7 @@ def seeded_key_reads(plan: RunPlan) -> tuple[Read, ...]:
         )
         for namespace, key in plan.keys
     )
+    return tuple(map(SeededRead, reads))
 
 
 def new_key_token(keys: Iterable[tuple[str, str]]) -> str:

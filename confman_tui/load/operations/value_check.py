@@ -24,7 +24,7 @@ from confman_tui.history.operation import Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
 from confman_tui.load.operations.cas_requests import is_intact_counter
 from confman_tui.load.operations.mix import PreparedRequest
-from confman_tui.load.operations.reads_and_writes import compared_seeded_bytes
+from confman_tui.load.operations.reads_and_writes import SeededRead, compared_seeded_bytes
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.measurement.failure_causes import SAVED_CAUSE_TEXT, Cause
 from confman_tui.measurement.plan import RunPlan
@@ -45,7 +45,7 @@ _MAX_REMEMBERED_VALUES = 200_000
 class ValueCheck:
     """Checks the values in the responses of one load process, and logs those that it can't accept to ``sink``."""
 
-    def __init__(self, plan: RunPlan, tier_reads: Sequence[Read], sink: OperationSink) -> None:
+    def __init__(self, plan: RunPlan, tier_reads: Sequence[SeededRead], sink: OperationSink) -> None:
         """``tier_reads`` are the prepared requests that the users send to read ``plan.keys``, in the same order."""
         self._sink = sink
         self._checks_all = plan.check_values == "all"
@@ -58,9 +58,11 @@ class ValueCheck:
         """The size of each seeded value in the key space, by the key's number."""
         self._tier_value_bytes = plan.seeded_bytes
         self._tier_reads: dict[int, tuple[Read, tuple[str, str]]] = {}
-        """Each prepared read of the tier with its (namespace, key), by the read's `id`: a `Read` hides its key."""
+        """Each read of the tier with its (namespace, key), by the prepared request's `id`: a `Read` hides its key."""
         if keys is None and plan.seeded_bytes and OperationKind.GET in plan.workload.mix:
-            self._tier_reads = {id(read): (read, key) for read, key in zip(tier_reads, plan.keys, strict=True)}
+            self._tier_reads = {
+                id(prepared): (prepared.read, key) for prepared, key in zip(tier_reads, plan.keys, strict=True)
+            }
         self.samples_successes = not (self._tier_reads and compared_seeded_bytes(plan) >= plan.seeded_bytes)
         """Whether successful responses need a check. They don't if each read of the tier already compares its whole
         value with the seeded value, and fails if they differ. With much data, a read compares only a prefix."""

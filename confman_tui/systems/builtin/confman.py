@@ -259,7 +259,7 @@ class _ConfmanRead:
             self._closing_quote_offset = len(self._expected_prefix) + expected_value.size
             self._expected_prefix += expected_value.first(min(expected_value.size, compared_chars)).encode()
 
-    def accept_body(self, body: bytes | None) -> bool:
+    def is_in(self, body: bytes | None) -> bool:
         """Return whether a response has the expected key and value. Compares bytes (0.2 µs) before it parses.
 
         The body usually begins with known bytes, such as ``{"namespace":"n","key":"k","value":"q3Zr``. They may cover

@@ -368,7 +368,7 @@ class _EtcdRead:
         self._expected_key_field = b'"kvs":[{"key":"' + self._key + b'"'
         self._base64_matcher = None if expected_value is None else EncodedValue(expected_value, compared_chars)
 
-    def accept_body(self, body: bytes | None) -> bool:
+    def is_in(self, body: bytes | None) -> bool:
         """Return whether a response has the expected key and value. Parses it only if a byte search fails."""
         at = body.find(self._expected_key_field) if body and body.endswith(b"}") else -1
         if (

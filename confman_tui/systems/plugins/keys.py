@@ -43,7 +43,7 @@ class PluginRead:
         self._expected_size = expected and expected.size
         self._expected_prefix = expected.first(min(expected.size, compared_chars or expected.size)) if expected else ""
 
-    def accept_body(self, body: bytes | None) -> bool:
+    def is_in(self, body: bytes | None) -> bool:
         """Return whether the response contains the key, with the expected value if one was given."""
         value = self.value(body or b"")
         return (

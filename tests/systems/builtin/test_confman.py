@@ -78,7 +78,7 @@ def test_an_entry_is_read_as_recorded():
             read = CONFMAN.read("rec-a", unquote(case["path"].rpartition("/")[2]))
             assert read.request.path == case["path"]
             answer = case["leader"]["body"]
-            assert read.accept_body(answer.encode())
+            assert read.is_in(answer.encode())
             assert read.value(answer.encode()) == json.loads(answer)["value"]
 
 
@@ -87,9 +87,9 @@ def test_a_known_value_is_compared_however_the_node_writes_it(compared):
     read = CONFMAN.read("n", "k", KNOWN, compared=compared)
     entry = json.dumps({"namespace": "n", "key": "k", "value": VALUE, "type": "string"}, separators=(",", ":"))
     for text in (entry, entry.replace("+", "\\u002B"), json.dumps(json.loads(entry), indent=1)):
-        assert read.accept_body(text.encode())
-    assert not read.accept_body(entry.replace(VALUE, VALUE[1:]).encode())
-    assert not read.accept_body(entry.replace('"k"', '"K"').encode())
+        assert read.is_in(text.encode())
+    assert not read.is_in(entry.replace(VALUE, VALUE[1:]).encode())
+    assert not read.is_in(entry.replace('"k"', '"K"').encode())
 
 
 def test_the_status_is_read_as_recorded():

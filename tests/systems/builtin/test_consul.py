@@ -66,7 +66,7 @@ def test_writes_and_reads_are_sent_and_understood_as_recorded():
         case = recorded(what, "put_get_list_delete")
         read = CONSUL.read("app/3", "a", consistency=consistency)
         assert read.request.path == case["request"]["path"]
-        assert read.accept_body(body_of(case))
+        assert read.is_in(body_of(case))
         assert read.value(body_of(case)) == value
     assert CONSUL.read("app/3", "empty").value(body_of(recorded("read an empty value"))) == ""
 
@@ -80,14 +80,14 @@ def test_a_known_value_is_compared_however_the_node_writes_it(compared, separato
         found = {"LockIndex": 0, "Key": key, "Flags": 0, "Value": b64encode(value.encode()).decode(), "CreateIndex": 1}
         return json.dumps([found], separators=separators).encode()
 
-    assert read.accept_body(answer("n/k", VALUE))
+    assert read.is_in(answer("n/k", VALUE))
     for other in (
         answer("n/k", VALUE[1:]),
         answer("n/k", VALUE + "x"),
         answer("n/K", VALUE),
         answer("n/k", VALUE)[:-1],
     ):
-        assert not read.accept_body(other)
+        assert not read.is_in(other)
 
 
 def test_a_list_is_read_as_it_comes():

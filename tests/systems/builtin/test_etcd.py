@@ -94,10 +94,10 @@ def test_an_entry_is_read_as_recorded():
         read = ETCD.read(namespace, key, consistency=kind)
         assert (read.request.path, json.loads(read.request.body)) == (case["request"]["path"], case["request"]["body"])
         for blanks in (False, True):
-            assert read.accept_body(body_of(case, blanks))
+            assert read.is_in(body_of(case, blanks))
             assert read.value(body_of(case, blanks)) == value
     nothing = recorded("read a key that does not exist")
-    assert not read.accept_body(body_of(nothing))
+    assert not read.is_in(body_of(nothing))
     assert read.value(body_of(nothing)) is None
 
 
@@ -110,11 +110,11 @@ def test_a_known_value_is_compared_however_the_node_writes_it(compared, separato
         found = {"key": b64encode(key).decode(), "version": "1", "value": b64encode(value.encode()).decode()}
         return json.dumps({"header": {"revision": "2"}, "kvs": [found], "count": "1"}, separators=separators).encode()
 
-    assert read.accept_body(answer(b"n/k", VALUE))
-    assert not read.accept_body(answer(b"n/k", VALUE[1:]))
-    assert not read.accept_body(answer(b"n/k", VALUE + "x"))
-    assert not read.accept_body(answer(b"n/K", VALUE))
-    assert not read.accept_body(answer(b"n/k", VALUE)[:-1])
+    assert read.is_in(answer(b"n/k", VALUE))
+    assert not read.is_in(answer(b"n/k", VALUE[1:]))
+    assert not read.is_in(answer(b"n/k", VALUE + "x"))
+    assert not read.is_in(answer(b"n/K", VALUE))
+    assert not read.is_in(answer(b"n/k", VALUE)[:-1])
 
 
 def test_the_status_is_read_as_recorded():
