@@ -145,7 +145,7 @@ class NodeProgress:
         return self._why_reads_are_behind(node.node, doubt, has_index=applied is not None)
 
     def _why_reads_are_behind(self, node: str, doubt: NodeDoubt, *, has_index: bool) -> str | None:
-        """Judge a node by its reads of the marker, with the same results as `_why_behind`.
+        """Check a node by its reads of the marker, with the same results as `_why_behind`.
 
         With ``has_index``, the applied index has shown the node's position, so any successful read is enough. Otherwise
         the read must return the awaited marker or a later one. A node is blamed only by comparison: if n1 returns

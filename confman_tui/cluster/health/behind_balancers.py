@@ -111,8 +111,8 @@ def health_through_balancer(
 ) -> MemberHealth:
     """Return the health of a member without its own endpoint, updated with its responses through a balancer.
 
-    Such a member is judged by fewer signals: that it responds, serves (unless it is a learner) and, if its progress is
-    observed, applies the log. The other signals are marked as unobservable, so that their absence does not leave its
+    Such a member is checked for fewer signals: that it responds, serves (unless it is a learner) and, if its progress
+    is observed, applies the log. The other signals are marked as unobservable, so that their absence does not leave its
     health unknown.
     """
     poll = reports.poll

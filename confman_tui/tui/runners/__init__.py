@@ -4,7 +4,7 @@ A *hunt* injects faults until a check fails, and then shrinks the failing setup.
 and B. An ordinary dashboard has one session with one cluster; these two commands start many. The words used here:
 
 - A *step* is a hunt's trial or an experiment's sample. Each step has a new cluster and a new session.
-- A *runner* (`HuntRunner`, `ExperimentRunner`) runs the steps one after another. It knows nothing of the screen, and is
+- A *runner* (`HuntRunner`, `ExperimentRunner`) runs the steps one after another. It knows nothing of the TUI, and is
   no Locust runner.
 - A *presenter* (`RunnerPresenter`) turns the runner's progress into table rows, log lines and the answer so far. It is
   also called the *follower*, since it follows the runner. That has nothing to do with Raft followers.
