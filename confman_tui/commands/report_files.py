@@ -22,6 +22,7 @@ from confman_tui.ab.result import ExperimentResult
 from confman_tui.commands.paired_runs import compare_all
 from confman_tui.commands.shared_report import save_shared_report
 from confman_tui.core.errors import ConfmanTuiError, UsageError
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.secret import hide_in_output
 from confman_tui.hunt.json_file import saved_hunt
 from confman_tui.hunt.model import Hunt
@@ -254,7 +255,7 @@ def save_report_text(
             stream.write(text)
         return path
     with contextlib.suppress(OSError):  # missing if all runs were named by their directories
-        store.output_dir.mkdir(parents=True, exist_ok=True)
+        ensure_output_folder(store.output_dir)
     path = store.output_dir / FILE_NAMES[format]
     # runs from different output folders may have the same ID
     kept = save_shared_report(path, text, [f"{run.id} {run.manifest.started}" for run in runs])
@@ -334,7 +335,7 @@ class _CommandReports:
             file_format = format_of_file(path)
             if file_format:
                 with contextlib.suppress(OSError):  # saving names the cause
-                    path.parent.mkdir(parents=True, exist_ok=True)
+                    ensure_output_folder(path.parent)
                 self._write(self._runs, file_format, path)
 
     def _write(self, runs: Sequence[StoredRun], format: str, path: Path | None) -> None:

@@ -59,6 +59,20 @@ def ensure_folder(folder: Path) -> Path:
     return folder
 
 
+def ensure_output_folder(folder: Path) -> None:
+    """Create a folder for results with its parents, if it is missing. Raises OSError.
+
+    Users run the program in their own repositories, so a new ``results`` folder gets a ``.gitignore`` that ignores
+    everything. One that exists is left alone, and so is a folder with another name, which may be meant for a commit.
+    """
+    new_folders = [each for each in (folder, *folder.parents) if not each.exists()]
+    folder.mkdir(parents=True, exist_ok=True)
+    for each in new_folders:
+        if each.name == "results":
+            with contextlib.suppress(OSError):  # saving the results names the cause
+                (each / ".gitignore").write_text("# Created by confman-tui.\n*\n", encoding="utf-8")
+
+
 def writable_folder_or_fallback(folder: Path) -> Path:
     """Create and return the folder or, if it is not writable, a fallback. Raises UsageError if there is none. The
     fallbacks are the state folder and, unless XDG_STATE_HOME is set, a private temporary folder."""

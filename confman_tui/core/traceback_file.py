@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from confman_tui import __version__
-from confman_tui.core.paths import state_dir
+from confman_tui.core.paths import ensure_output_folder, state_dir
 from confman_tui.core.secret import hide_in_message, hide_in_output
 from confman_tui.core.supervision import ChildError
 
@@ -45,7 +45,7 @@ def save_traceback(error: BaseException, folder: Path | None) -> Path | None:
     for candidate in filter(None, (folder, state_dir())):
         path = candidate.absolute() / _FILE_NAME
         with suppress(OSError):
-            candidate.mkdir(parents=True, exist_ok=True)
+            ensure_output_folder(candidate)
             with path.open("a+", encoding="utf-8", errors="replace") as file:
                 file.seek(0)
                 if (text := traceback_text(error)) not in file.read():

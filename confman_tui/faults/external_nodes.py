@@ -26,6 +26,7 @@ from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.supervision import reporting_unexpected
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.core.text.untrusted import printable_line
@@ -394,7 +395,7 @@ class ExternalNodes:
     def _restart_log(self, node: str) -> str:
         if self._log_folder is None:
             return os.devnull
-        self._log_folder.mkdir(parents=True, exist_ok=True)
+        ensure_output_folder(self._log_folder)
         return str(self._log_folder / f"node-{port_of(node)}.log")
 
     def _undo_of(self, kind: FaultKind, node: str, process: ListeningProcess | None) -> Undo:

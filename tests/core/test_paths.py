@@ -1,6 +1,7 @@
 """Where the program keeps things of its own."""
 
 import os
+import subprocess
 import sys
 import tempfile
 
@@ -8,6 +9,7 @@ import pytest
 
 from confman_tui.core import paths
 from confman_tui.core.errors import UsageError
+from tests.support.needed_programs import need
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="XDG's variables count on Linux")
@@ -51,3 +53,20 @@ def test_the_runtime_folder_of_another_users_login_is_not_used(tmp_path, monkeyp
     os.chown(tmp_path, 54321, 54321)
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
     assert paths.runtime_dir() == paths.state_dir()
+
+
+@pytest.mark.parametrize("folder", ["results", "results/runs", "bench/results"])
+def test_git_ignores_a_results_folder_that_we_create(tmp_path, folder):
+    need("git")
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    paths.ensure_output_folder(tmp_path / folder)
+    (tmp_path / folder / "small-write-1u_stats.csv").touch()
+    (tmp_path / "Program.cs").touch()
+    assert subprocess.check_output(["git", "status", "--porcelain"], cwd=tmp_path, text=True) == "?? Program.cs\n"
+
+
+def test_an_existing_results_folder_and_a_new_one_of_another_name_get_no_gitignore(tmp_path):
+    (tmp_path / "results").mkdir()
+    for folder in ("results", "results/runs", "baselines"):
+        paths.ensure_output_folder(tmp_path / folder)
+    assert [path for path in tmp_path.rglob("*") if path.is_file()] == []

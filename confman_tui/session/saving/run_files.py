@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
@@ -46,7 +47,7 @@ class RunFiles:
         directory = self._scratch if folder is None else folder.path
         if folder is None:
             with contextlib.suppress(OSError):  # the timeline reports it
-                directory.mkdir(parents=True, exist_ok=True)
+                ensure_output_folder(directory)
         else:
             self._latency_logs = (
                 LatencyLog(directory / READ_LOG, started) if plan.write_share < 1 else None,

@@ -17,6 +17,7 @@ from typing import IO, TextIO
 from confman_tui.core.errors import ResultsError as ResultsError
 from confman_tui.core.errors import SkippedFileError as SkippedFileError
 from confman_tui.core.forced_exit import partial_file
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.secret import hide_in_output
 
 _SCRATCH_PREFIX = ".confman-tui-"
@@ -54,7 +55,7 @@ def check_writable(directory: Path) -> None:
     try:
         if directory.exists() and not directory.is_dir():
             raise ResultsError(f"--output-dir: {directory} is a file; it must be a folder")
-        directory.mkdir(parents=True, exist_ok=True)
+        ensure_output_folder(directory)
         with tempfile.NamedTemporaryFile(dir=directory, prefix=_SCRATCH_PREFIX) as trial:
             trial.write(_WRITE_TEST_CONTENT)
             trial.flush()

@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.paths import RUNS_FOLDER as RUNS_FOLDER
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.results.manifest import Manifest
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
@@ -29,7 +30,7 @@ class RunFolder:
         """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
         parent = output_dir / RUNS_FOLDER
         try:
-            parent.mkdir(parents=True, exist_ok=True)
+            ensure_output_folder(parent)
             self.path = _create_unique_folder(parent, manifest.id)
         except OSError as error:
             raise ResultsError(f"{parent}: the run can't be saved there: {os_error_text(error)}") from error

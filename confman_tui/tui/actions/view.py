@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime
 
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.tui.base_app import BaseApp, Panes
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.screens.event_list import EventsDialog
@@ -149,7 +150,7 @@ class ViewActions(BaseApp):
         stamp = datetime.fromtimestamp(self.options.clock()).strftime("%Y%m%d-%H%M%S")
         target = self.options.output_dir / f"screen-{stamp}.svg"
         try:
-            target.parent.mkdir(parents=True, exist_ok=True)
+            ensure_output_folder(target.parent)
             target.write_text(preserve_svg_spaces(self.export_screenshot(title="confman-tui")), encoding="utf-8")
         except OSError as error:
             self.toast(f"The screenshot could not be written to {target}: {error.strerror or error}", "error")

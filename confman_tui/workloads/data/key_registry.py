@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.text.encoding import decode_text
 
 Key = tuple[str, str]
@@ -21,7 +22,7 @@ Key = tuple[str, str]
 def write_registry(path: Path, keys: Iterable[Key]) -> None:
     """Atomically write the seeded keys as a JSON list of ``{"namespace", "key"}``. Raises OSError."""
     text = json.dumps([{"namespace": namespace, "key": key} for namespace, key in keys], indent=0)
-    path.parent.mkdir(parents=True, exist_ok=True)
+    ensure_output_folder(path.parent)
     draft = path.with_name(f".{path.name}.{secrets.token_hex(4)}")
     try:
         with draft.open("x", encoding="utf-8") as file:

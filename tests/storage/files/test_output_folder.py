@@ -75,6 +75,11 @@ def test_a_pipe_a_device_and_the_own_output_are_written_to(tmp_path):
     assert log.read_text() == "earlier, report, said\n"
 
 
+def test_a_new_results_folder_has_only_its_gitignore(tmp_path):
+    check_writable(tmp_path / "results")
+    assert [path.name for path in (tmp_path / "results").iterdir()] == [".gitignore"]
+
+
 def test_the_folder_is_made_and_left_empty(tmp_path):
     folder = tmp_path / "a" / "b"
     check_writable(folder)
