@@ -22,7 +22,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: |
-            3.14
+            3.15
             3.12
             3.11
       - uses: mamba-org/setup-micromamba@v3
