@@ -1,6 +1,6 @@
-"""The instructions that the program takes to start, beside those of another version.
+"""The instructions that the program takes to start, alone or beside those of another version.
 
-python -m tests.benchmarks.start_up PYTHON [--only NAME]
+python -m tests.benchmarks.start_up [PYTHON] [--only NAME]
 
 Cachegrind (Debian: valgrind) counts one run of each version, without the kernel and child processes. `status` asks
 one demo node. "headless" is what a headless run imports before it starts its nodes; "with-locust" adds Locust, which it
@@ -63,9 +63,12 @@ def instructions_of(python: str, arguments: list[str], home: Path) -> int:
     return int(count)
 
 
-def compare(name: str, start: Start, other_python: str, home: Path) -> bool:
-    """Print the ratio of the two versions, and return whether it is within its bound."""
+def compare(name: str, start: Start, other_python: str | None, home: Path) -> bool:
+    """Print our count, or the ratio of the two versions. Return False if that misses its bound."""
     ours = instructions_of(sys.executable, start.arguments, home)
+    if other_python is None:
+        print(f"{name}: {ours / 1e6:,.0f} million instructions", flush=True)
+        return True
     theirs = instructions_of(other_python, start.arguments, home)
     ratio = ours / theirs
     is_met = start.at_most is None or ratio <= start.at_most
@@ -78,7 +81,7 @@ def compare(name: str, start: Start, other_python: str, home: Path) -> bool:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("python", help="of an environment that has the other version")
+    parser.add_argument("python", nargs="?", help="of an environment that has the other version")
     parser.add_argument("--only", choices=starts(()), action="append", help="instead of all; repeatable")
     given = parser.parse_args()
     if not shutil.which("valgrind"):
