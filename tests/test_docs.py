@@ -118,7 +118,7 @@ def test_every_flag_named_exists(page):
     foreign |= {"--time-limit"}
     foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
     foreign |= {"--force-new-cluster", "--max-concurrent-streams"}
-    if page.endswith(("locustfiles.md", "cases.md")):
+    if page.endswith(("locustfiles.md", "cases.md", "commands.md")):
         foreign |= {"--stop-timeout", "--config-users", "--spawn-rate", "--run-time", "--reset-stats", "--processes"}
         foreign |= {"--master", "--worker", "--csv", "--html", "--print-stats", "--logfile", "--exit-code-on-error"}
         foreign |= {"--list", "--show-task-ratio", "--show-task-ratio-json"}
@@ -138,7 +138,8 @@ def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     line = line.replace("$NODES", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
     words = shlex.split(line.partition(" > ")[0].removesuffix("&"), comments=True)
     parsed = parse(words[1:])
-    resolve(parsed.command, parsed.flags, {}, tmp_path / "config.toml", None)
+    exported = dict(re.findall(r"^export (\w+)=(\S+)$", MANUAL["settings"], flags=re.MULTILINE))
+    resolve(parsed.command, parsed.flags, exported, tmp_path / "config.toml", None)
 
 
 def pasted_commands(text):

@@ -7,6 +7,7 @@ import tomllib
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
@@ -39,7 +40,7 @@ _TERM_IN_PHRASE = (
 
 
 class Explanation(msgspec.Struct, frozen=True):
-    """A term's line in the glossary or the aliases' file, or a mere pointer, and the section that says more."""
+    """A term's line in the glossary or the aliases' file, a flag's row or a pointer, and the section that says more."""
 
     terms: str
     text: str
@@ -114,7 +115,7 @@ def _lines_by_term(folder: Path) -> dict[str, Explanation]:
     """Return the explanation of each term of the glossary and of the aliases' file, as the term is written there."""
     if not (folder / ALIASES_FILE).exists():
         return {}
-    aliases = tomllib.loads((folder / ALIASES_FILE).read_text(encoding="utf-8"))
+    aliases = read_aliases()
     rows = re.findall(r"^\| (.+?) \| (.+) \|$", read_page(GLOSSARY), flags=re.MULTILINE)
 
     lines: dict[str, Explanation] = {}
@@ -129,6 +130,20 @@ def _lines_by_term(folder: Path) -> dict[str, Explanation]:
         for word in words:
             lines[word] = Explanation(word, f"See docs {topic}.", topic, anchor, is_pointer=True)
     return lines
+
+
+def read_aliases() -> dict[str, Any]:
+    """Return the tables of the aliases' file."""
+    return _parse_toml(FOLDER / ALIASES_FILE)
+
+
+@cache
+def _parse_toml(path: Path) -> dict[str, Any]:
+    return tomllib.loads(path.read_text(encoding="utf-8"))
+
+
+def anchor_of(heading: str) -> str:
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
 
 
 def read_page(topic: str) -> str:

@@ -2,8 +2,9 @@
 
 The manual has one Markdown page for each topic. A page is split at its headings into `ManualSection`s; section 0 is
 the top of the page. `search` ranks first the sections that are *about* the words, such as one with that heading, and
-then those that only *mention* them. If the glossary explains the words, its line goes with the best section. People
-often ask for one word of a longer term, so the sections of such terms come before the mentions.
+then those that only *mention* them. If the glossary explains the words, its line goes with the best section, as
+does a flag's row. People often ask for one word of a longer term, so the sections of such terms come before the
+mentions.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from operator import itemgetter
 
 from confman_tui import docs
 from confman_tui.core.errors import UsageError
+from confman_tui.docs.flags import FLAGS_PAGE, explain_flag
 
 _HEADING = re.compile(r"(#+) (.+)")
 _FIRST_LINK = re.compile(r"\]\(([a-z-]+\.md)?(?:#([\w-]+))?\)")
@@ -29,8 +31,7 @@ _EMPHASIS = re.compile(r"(?<!\.)\*|\*(?!\.)")
 _ITALICS = re.compile(r"(?<![*\w.])\*(\w[^*]*)\*(?!\*)")
 """A term in italics, as in ``takes a *schedule* of steps``; not bold text, nor the asterisk of a field."""
 _COMMANDS_PAGE = "commands"
-_FLAGS_PAGE = "settings"
-_REFERENCE_PAGES = frozenset({"formats", _FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})
+_REFERENCE_PAGES = frozenset({"formats", FLAGS_PAGE, docs.GLOSSARY, docs.INDEX})
 """Pages of lists, which mention most words without explaining them."""
 _MAX_OTHER_SECTIONS = 5
 _MAX_LONGER_TERMS = 4
@@ -50,7 +51,7 @@ class ManualSection:
     matching_line: str = ""
     """In a search's result, the first line that has the words."""
     explanation: str = ""
-    """In a search's best result, the glossary's line on the words."""
+    """In a search's best result, the glossary's line on the words, or the row of their flag."""
     excerpt_of: tuple[str, ...] = ()
     """The words searched for, if the section only mentions them, so that most of it is about something else."""
 
@@ -60,7 +61,7 @@ class ManualSection:
 
     @property
     def anchor(self) -> str:
-        return re.sub(r"[^\w -]", "", self.heading.lower()).replace(" ", "-")
+        return docs.anchor_of(self.heading)
 
     @property
     def title(self) -> str:
@@ -104,16 +105,18 @@ def _all_sections() -> list[ManualSection]:
 
 def search(query: str) -> list[ManualSection]:
     """Return the sections for ``query``, best first: a page of that name, the section of a command, a heading, the
-    glossary's link, the row of a flag, a definition, a part of a heading, a part of a term, and then mentions. Lists
-    come after explanations."""
+    section of a term of the glossary or else of a flag, a definition, a part of a heading, a part of a term, and then
+    mentions. Lists come after explanations."""
     words = " ".join(query.lower().split())
     if not words.strip("-"):
         return []
     sections = _all_sections()
     glossary_line = None if words.startswith("-") else docs.explain(words)
+    flag_row = None if glossary_line else explain_flag(words)
+    short_answer = glossary_line or flag_row
     pages_and_commands = _pages_named(words, sections)
     pages_and_commands += _command_sections(words, sections)
-    about = pages_and_commands + _sections_about(words, sections, glossary_line)
+    about = pages_and_commands + _sections_about(words, sections, short_answer)
     longer_terms = {} if about or words.startswith("-") else docs.terms_containing(words)
     for line in longer_terms.values():
         about += _linked_sections(line.topic, line.anchor, sections)
@@ -129,8 +132,10 @@ def search(query: str) -> list[ManualSection]:
             results[section] = replace(section, matching_line=first_mention, excerpt_of=terms)
     ranked = list(results.values())
 
-    if glossary_line and ranked and not pages_and_commands:
-        ranked[0] = replace(ranked[0], explanation=_explanation_text(glossary_line, ranked[0]))
+    if short_answer and ranked and not pages_and_commands:
+        ranked[0] = replace(ranked[0], explanation=_explanation_text(short_answer, ranked[0]))
+        if flag_row and _is_table_of_flags(ranked[0]):  # its other rows are about something else
+            ranked[0] = replace(ranked[0], lines=())
     elif longer_terms and about:
         ranked[0] = replace(ranked[0], explanation=_longer_terms_text(words, longer_terms, ranked[0]))
     return ranked
@@ -155,26 +160,26 @@ def _pages_named(words: str, sections: Sequence[ManualSection]) -> list[ManualSe
 
 
 def _sections_about(
-    words: str, sections: Sequence[ManualSection], glossary_line: docs.Explanation | None
+    words: str, sections: Sequence[ManualSection], short_answer: docs.Explanation | None
 ) -> list[ManualSection]:
-    """Return the sections that a heading, the glossary or a definition has for the words, best first. A section may be
-    listed more than once."""
+    """Return the sections that a heading, the glossary, a flag or a definition has for the words, best first. A section
+    may be listed more than once."""
     with_heading, with_part_of_heading = _sections_by_heading(words, sections)
-    about = [section for section in with_heading if _outranks_glossary(section, words, glossary_line)]
-    if glossary_line:
-        about += _linked_sections(glossary_line.topic, glossary_line.anchor, sections)
-    about += [section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)]
+    about = [section for section in with_heading if _outranks_short_answer(section, words, short_answer)]
+    if short_answer:
+        about += _linked_sections(short_answer.topic, short_answer.anchor, sections)
     about += with_heading
     about += [section for section in sections if not _is_reference(section) and _defines_term(section, words)]
     about += sorted(with_part_of_heading, key=_is_reference)
     return about
 
 
-def _outranks_glossary(section: ManualSection, words: str, glossary_line: docs.Explanation | None) -> bool:
-    """Return whether a section whose heading is the words, or their plural, comes before the glossary's link."""
+def _outranks_short_answer(section: ManualSection, words: str, short_answer: docs.Explanation | None) -> bool:
+    """Return whether a section whose heading is the words, or their plural, comes before the one that the
+    glossary or a flag leads to."""
     if _is_reference(section):
         return False
-    if glossary_line is None or section.is_top_of_page or section.topic == glossary_line.topic:
+    if short_answer is None or section.is_top_of_page or section.topic == short_answer.topic:
         return True
     # A plural heading within another page is about something else: "Changes" of members, for the column "change".
     return _plain(section.heading) == _plain(words)
@@ -278,9 +283,8 @@ def _rows(section: ManualSection) -> Iterator[tuple[str, str]]:
             yield first, rest
 
 
-def _defines_flag(section: ManualSection, words: str) -> bool:
-    flag = words if words.startswith("-") else "--" + re.sub("[ _]", "-", words)
-    return any(re.search(rf"(?<![\w-]){re.escape(flag)}(?![\w-])", first) for first, _ in _rows(section))
+def _is_table_of_flags(section: ManualSection) -> bool:
+    return section.topic == FLAGS_PAGE and any(first_cell == "flag" for first_cell, _ in _rows(section))
 
 
 def _defines_term(section: ManualSection, words: str) -> bool:
@@ -327,7 +331,7 @@ def look_up(words: Sequence[str]) -> list[ManualSection]:
 
 
 def plain_result(found: Sequence[ManualSection]) -> str:
-    """Return the best section for a pipe, below the glossary's line, and name the next best ones. A page is printed
+    """Return the best section for a pipe, below its explanation, and name the next best ones. A page is printed
     whole, and a section with its subsections, only if the words are its name."""
     best = found[0]
     if best.is_top_of_page and not best.excerpt_of and not best.explanation:
@@ -336,8 +340,9 @@ def plain_result(found: Sequence[ManualSection]) -> str:
     lines = []
     if best.explanation:
         lines += [best.explanation, ""]
-    lines.append(_heading_line(best))
-    lines += _without_other_rows(best)
+    if best.lines:
+        lines.append(_heading_line(best))
+        lines += _without_other_rows(best)
     if not best.is_top_of_page and not best.excerpt_of:
         for subsection in _subsections_of(best):
             lines.append(_heading_line(subsection))

@@ -39,14 +39,54 @@ def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
         (["watch"], "## Watch"),
         (["check"], "# Checks and histories"),
         (["Exit", "codes"], "## Exit codes"),
-        (["--rate"], "### Runs"),
-        (["max-unavailable"], "### Faults"),
-        (["fault_cmd"], "### Faults"),
+        (["install"], "# Installing and upgrading"),
+        (["upgrade"], "## Upgrade"),
+        (["k6"], "### Coming from Locust or k6"),
+        (["Why did writes stop for a second?"], "## Why did writes stop for a second?"),
     ],
 )
-def test_a_command_a_heading_or_a_flag_gets_its_section(capsys, words, first_line):
+def test_a_command_or_a_heading_gets_its_section(capsys, words, first_line):
     assert cli.main(["docs", *words]) == 0
     assert capsys.readouterr().out.splitlines()[0] == first_line
+
+
+@pytest.mark.parametrize(
+    ("words", "usage", "heading"),
+    [
+        ("--warmup", "--warmup TIME", "## Users, rates and series"),
+        ("warmup", "--warmup TIME", "## Users, rates and series"),
+        ("--warm-up", "--warmup TIME", "## Users, rates and series"),
+        ("count", "--count N", "## A number of requests"),
+        ("keep-alive", "--keepalive TIME", "## Routing"),
+        ("-u", "-u, --users N[,N…]", "## Users, rates and series"),
+        ("--cacert", "--ca-file FILE", "## Connecting"),
+        ("fault_cmd", "--fault-cmd CMD", "## Fault commands"),
+        ("--verify", "--verify all|sample:N|off", "## Durability"),
+    ],
+)
+def test_a_flag_gets_its_own_row_and_then_the_section_that_explains_it(capsys, words, usage, heading):
+    assert cli.main(["docs", words]) == 0
+    row, commands, _, section, *_ = capsys.readouterr().out.splitlines()
+    assert row.startswith(f"{usage}: ")
+    assert commands.startswith("For: the dashboard, --headless, ")
+    assert section == heading
+
+
+def test_a_flag_that_no_section_explains_gets_its_row_without_the_others(capsys):
+    assert cli.main(["docs", "--size"]) == 0
+    row, commands, _, source = capsys.readouterr().out.splitlines()
+    assert row.startswith("--size COLSxROWS: ")
+    assert commands.endswith(" Only on the command line.")
+    assert source.startswith("From docs settings.")
+
+
+@pytest.mark.usefixtures("pages_read_once")
+def test_each_listed_flag_has_one_section_of_the_manual():
+    listed = [(flag, section) for section, flags in docs.read_aliases()["flags"].items() for flag in flags]
+    sections = {f"{topic}#{one.anchor}" for topic in docs.topics() for one in sections_of(topic)} | set(docs.topics())
+    assert len(dict(listed)) == len(listed)
+    assert dict(listed).keys() <= {setting.flag for setting in SETTINGS}
+    assert set(dict(listed).values()) <= sections
 
 
 @pytest.mark.parametrize(
@@ -94,7 +134,7 @@ def test_every_command_flag_and_heading_is_found():
         assert command in docs.read_page(best.topic), command
     for setting in SETTINGS:
         if not setting.env_only:
-            assert any(line.startswith("| `") and setting.flag in line for line in search(setting.flag)[0].lines)
+            assert setting.flag in search(setting.flag)[0].explanation.partition(": ")[0].split(), setting.flag
     for section in (one for topic in docs.topics() for one in sections_of(topic)):
         assert section.title in [one.title for one in search(section.heading)], section.title
 

@@ -6,7 +6,7 @@ import pytest
 from textual._slug import TrackedSlugs
 
 from confman_tui import docs
-from confman_tui.docs.search import sections_of
+from confman_tui.docs.search import search, sections_of
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.manual import ManualApp, ManualScreen
 from confman_tui.tui.textual_hacks import shown_rows
@@ -54,6 +54,15 @@ async def test_a_word_of_the_glossary_is_explained_above_its_section_until_the_r
         await pilot.press("backspace")
         await until(lambda: not any("Rejected writes" in row.text for row in shown_rows(app)), "no explanation")
     assert app.crash is None
+
+
+async def test_a_flags_row_and_its_explanation_fit_a_small_terminal():
+    best = search("--warmup")[0]
+    app = ManualApp(best.topic, None, best.number, best.explanation)
+    async with app.run_test(size=(80, 24)):
+        _, row_at = await shown(app, "--warmup TIME: ")
+        _, section_at = await shown(app, "first runs the load without measuring it")
+        assert row_at == 0 < section_at
 
 
 async def test_keys_alone_reach_every_topic(small_manual):
