@@ -6,4 +6,4 @@ from confman_tui.core.moved import MovedModules
 
 sys.meta_path.insert(0, MovedModules())
 
-__version__ = "0.11.0"
+__version__ = "0.12.0"
