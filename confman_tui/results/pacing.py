@@ -56,7 +56,7 @@ def pacer_of(result: ScenarioResult) -> str:
     if result.rate is not None:
         lowest_rate = min([result.rate, *(change.rate for change in result.rate_changes)])
         return FIXED_RATE if achieved_rate(result, lowest_rate) else ""
-    if not result.users:
+    if not result.users or result.outcome.think_s == 0:  # as with a count that gives no user a second request
         return ""
     seconds_per_request = result.mean_users / rps
     is_paced = _think_time_s(result, seconds_per_request) >= _MIN_SHARE_OF_TIME_THINKING * seconds_per_request

@@ -93,6 +93,8 @@ def test_below_its_first_line_a_summary_has_each_number_once():
     [
         (run(108, "write-10u"), THINK_TIME),
         (run(30, "write-10u"), ""),
+        (run(108, "write-10u", think_s=13.0), THINK_TIME),
+        (run(1100, "write-10u", think_s=0.0), ""),
         (run(108, "write-stress-10u"), ""),
         (replace(run(108, "write-10u"), generator_bound=BOUND), ""),
         (replace(run(200), rate=200.0), FIXED_RATE),
