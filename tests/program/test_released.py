@@ -214,6 +214,18 @@ def test_runs_of_a_count_a_drill_and_a_watch_of_0_11_0(tmp_path, said):
     assert "never without a leader" in said("runs", "show", "watch", *where)
 
 
+def test_a_suite_of_a_small_count_a_kill_and_a_watch_of_0_12_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-13", tmp_path / "results")))
+    assert "problems" not in json.loads(said("runs", "--json", *where))
+    assert "4 users shared 3 requests" in said("runs", "show", "suite", *where)
+    with_kill = json.loads(said("runs", "show", "write-1u", "--json", *where))
+    assert with_kill["result"]["stall_period_s"] == [1.016, 2.74]
+    assert with_kill["run"]["commits_before"] == 10
+    assert "1.70 ± 0.05 s" in said("report", "write-1u", "--format", "markdown", *where)
+    assert "durability passed: 0 lost" in said("check", "write-1u", *where)
+    assert "never without a leader" in said("runs", "show", "watch", *where)
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
