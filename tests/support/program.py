@@ -182,6 +182,6 @@ class StartedProgram:
             assert {path.name for path in self.home.iterdir()} <= kept
             results = self.home / "results"
             if results.exists():
-                assert not [
-                    path.name for path in results.iterdir() if path.name.startswith(".") or ".part" in path.name
-                ]
+                names = {path.name for path in results.iterdir()} - {".gitignore"}
+                temporary = [name for name in names if name.startswith(".") or ".part" in name]
+                assert not temporary, temporary
