@@ -14,13 +14,15 @@ _TABLE = re.compile(r"^### (.+)\n\n\| flag \| description \| commands \|\n\|-.*\
 """A table of flags. The groups are its heading and its rows."""
 _FLAG = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 _ALIAS = re.compile(r"; alias (--[\w-]+)")
+_COMMAND_LINE_ONLY = " \N{DAGGER}"
+"""The mark of a flag that has no variable and no key in the settings file."""
 _GROUPS_OF_COMMANDS = {
     "*run*": "the dashboard, --headless",
     "*load*": "the dashboard, --headless, drill, capacity, sweep",
 }
 
 
-class _Row(msgspec.Struct, frozen=True):
+class _FlagRow(msgspec.Struct, frozen=True):
     table_anchor: str
     usage: str
     """Such as ``-u, --users N[,N…]``."""
@@ -54,20 +56,20 @@ def _names_flag(words: str, flag: str) -> bool:
     return re.sub("[-_ ]", "", words) == flag.replace("-", "")
 
 
-def _rows() -> Iterator[_Row]:
+def _rows() -> Iterator[_FlagRow]:
     for heading, rows in _TABLE.findall(docs.read_page(FLAGS_PAGE)):
         for line in rows.splitlines():
             plain = line.replace("`", "").removeprefix("| ").removesuffix(" |")
             usage, description, commands = (cell.replace(r"\|", "|") for cell in plain.split(" | "))
-            yield _Row(docs.anchor_of(heading), usage, description, commands)
+            yield _FlagRow(docs.anchor_of(heading), usage, description, commands)
 
 
-def _explanation_of(row: _Row) -> docs.Explanation:
+def _explanation_of(row: _FlagRow) -> docs.Explanation:
     sections = [section for section, flags in docs.read_aliases()["flags"].items() if set(flags) & set(row.flags)]
     topic, _, anchor = (sections[0] if sections else f"{FLAGS_PAGE}#{row.table_anchor}").partition("#")
 
     commands = ", ".join(_GROUPS_OF_COMMANDS.get(name, name) for name in row.commands.split(", "))
     text = f"{docs.without_links(row.description)}\nFor: {commands}."
-    if row.usage.endswith("†"):
+    if row.usage.endswith(_COMMAND_LINE_ONLY):
         text += " Only on the command line."
-    return docs.Explanation(row.usage.removesuffix(" †"), text, topic, anchor)
+    return docs.Explanation(row.usage.removesuffix(_COMMAND_LINE_ONLY), text, topic, anchor)
