@@ -65,7 +65,8 @@ def ensure_output_folder(folder: Path) -> None:
     Users run the program in their own repositories, so a new ``results`` folder gets a ``.gitignore`` that ignores
     everything. One that exists is left alone, and so is a folder with another name, which may be meant for a commit.
     """
-    new_folders = [each for each in (folder, *folder.parents) if not each.exists()]
+    target = Path(os.path.realpath(folder))  # or `missing/../results` would look new
+    new_folders = [each for each in (target, *target.parents) if not each.exists()]
     folder.mkdir(parents=True, exist_ok=True)
     for each in new_folders:
         if each.name == "results":

@@ -67,6 +67,6 @@ def test_git_ignores_a_results_folder_that_we_create(tmp_path, folder):
 
 def test_an_existing_results_folder_and_a_new_one_of_another_name_get_no_gitignore(tmp_path):
     (tmp_path / "results").mkdir()
-    for folder in ("results", "results/runs", "baselines"):
+    for folder in ("results", "results/runs", "missing/../results", "baselines"):
         paths.ensure_output_folder(tmp_path / folder)
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == []
