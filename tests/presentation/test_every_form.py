@@ -44,7 +44,14 @@ PATTERNS_BY_QUANTITY = {
 }
 """How a sentence states each, by the name of its tile if it has one. A form's first statement is on the whole run."""
 COMMAND_BY_KIND = {RunKind.DRILL: "drill", RunKind.WATCH: "watch", RunKind.HUNT: "hunt", RunKind.SWEEP: "sweep"}
-VALUES_BY_FLAG = {"--consistency": "linearizable", "--duration": "9", "--wait": "9", "--warmup": "2"}
+VALUES_BY_FLAG = {
+    "--count": "100",
+    "--users": "2",
+    "--consistency": "linearizable",
+    "--duration": "9",
+    "--wait": "9",
+    "--warmup": "2",
+}
 """For advice that names a flag without a value."""
 
 
