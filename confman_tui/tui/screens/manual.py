@@ -50,7 +50,7 @@ class PageViewer(MarkdownViewer):
         super().__init__(open_links=False)
         self.topic = ""
         self.explanation = Static(id="explanation", markup=False)
-        """The glossary's line or the flag's row that led here, for the screen to show above the page."""
+        """The glossary's line or the flag's row that led here, which is shown above the page."""
         self._back_stack: list[tuple[str, float]] = []
         self._pending_scroll: Callable[[], object] | None = None
 
