@@ -36,6 +36,8 @@ class Measurement(msgspec.Struct, frozen=True):
     """The known metrics by name; empty if the run was cut short or is invalid, or a node crashed."""
     lower_bounds: tuple[str, ...] = ()
     """The names of those whose true value may be higher."""
+    understatements: dict[str, float] = {}
+    """By which factor each latency would be higher with the requests that timed out, hung or were never sent."""
 
 
 class SideDifferenceKind(StrEnum):

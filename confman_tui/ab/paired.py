@@ -101,7 +101,9 @@ def compare_experiment(experiment: Experiment) -> list[RunComparison]:
     for load in experiment.loads:
         name = load.name
         metrics = [_compare(row, result) for row, result in zip(rows, results, strict=True) if row.load == name]
-        proven = without_unproven_verdicts(metrics, _lower_bounds(name, a_samples), _lower_bounds(name, b_samples))
+        proven = without_unproven_verdicts(
+            metrics, [*_measurements(name, a_samples)], [*_measurements(name, b_samples)]
+        )
         side_a = _side(experiment, "A", name, a_samples)
         side_b = _side(experiment, "B", name, b_samples)
         comparisons.append(RunComparison(name, side_a, side_b, proven, side_names=SIDES))
@@ -113,14 +115,6 @@ def _measurements(load: str, samples: Sequence[ExperimentSample]) -> Iterator[Me
         for measurement in sample.measurements:
             if measurement.load == load:
                 yield measurement
-
-
-def _lower_bounds(load: str, samples: Sequence[ExperimentSample]) -> set[str]:
-    """Return the names of the load's metrics whose true value may be higher in any of the samples."""
-    names: set[str] = set()
-    for measurement in _measurements(load, samples):
-        names.update(measurement.lower_bounds)
-    return names
 
 
 def _paired_values(load: str, pairs: Sequence[tuple[ExperimentSample, ExperimentSample]]) -> list[_PairedValues]:

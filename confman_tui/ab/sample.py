@@ -22,6 +22,7 @@ from confman_tui.faults.control import LocalClusterControl
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
+from confman_tui.results.comparison.unanswered import understatements_of
 from confman_tui.results.metrics import BY_NAME, lower_bounds_in
 from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.pauses import Disturbance
@@ -135,11 +136,14 @@ class SampleTaker(FreshRun):
     def measurements(self, *, is_valid: bool = True) -> tuple[Measurement, ...]:
         """Return each load's run; without values after a crash, or if the caller knows that they are not valid."""
         lower_bounds_by_id = {run.run_id: lower_bounds_in(run) for run in self.session.result.runs}
+        understatements_by_id = {run.run_id: understatements_of(run) for run in self.session.result.runs}
         has_usable_values = is_valid and not self.crashes
         measurements = []
         for run in self._load_runs():
             values = _compared_values(run.values) if has_usable_values else {}
-            measurements.append(Measurement(run.load, run.run_id, values, lower_bounds_by_id.get(run.run_id, ())))
+            lower_bounds = lower_bounds_by_id.get(run.run_id, ())
+            understatements = understatements_by_id.get(run.run_id, {})
+            measurements.append(Measurement(run.load, run.run_id, values, lower_bounds, understatements))
         return tuple(measurements)
 
     def reasons(self, *, is_valid: bool = True) -> tuple[ExitReason, ...]:

@@ -13,8 +13,11 @@ CHECK = "alarms"
 
 def blocking_alarms(health: HealthRecord) -> list[HealthFinding]:
     """Return the cluster's alarms (such as etcd's NOSPACE) that blocked writes at some time."""
-    seen = [sighting.finding for sighting in health.seen]
-    return [finding for finding in seen if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL]
+    return [seen.finding for seen in health.seen if is_blocking_alarm(seen.finding)]
+
+
+def is_blocking_alarm(finding: HealthFinding) -> bool:
+    return finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL
 
 
 def alarms_finding(health: HealthRecord) -> Finding | None:

@@ -1,21 +1,29 @@
-"""Counts the requests that failed outside any fault or election. No I/O."""
+"""Counts the requests that failed outside any fault or election. No I/O.
+
+Any such failure is a warning. The run fails if they are over a tenth of its reads or of its writes, and at least five.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from math import inf
+from typing import Literal, NamedTuple
 
 import msgspec
 
-from confman_tui.core.errors import Reason
+from confman_tui.core.errors import EXIT_NO_SUCCESS, Reason
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 CHECK = "failed requests"
 AFTERMATH_S = 1.0
 """Requests may still fail for this long after a recovery or an election, on connections from before."""
+MAX_FAILED_SHARE = 0.1
+MIN_FAILURES = 5
+"""Fewer never fail a run, so that one hiccup does not decide a very short one."""
 Period = tuple[float, float]
 """(start, end) in seconds since the epoch; the end is infinite while the period lasts."""
 
@@ -27,6 +35,26 @@ class FailedRequests(msgspec.Struct, frozen=True):
     until: float
     count: int
     error_texts: Mapping[str, int] = msgspec.field(default_factory=dict)
+    by_kind: Mapping[OperationKind, int] = msgspec.field(default_factory=dict)
+    """Without those that failed on this machine, before they were sent."""
+    by_node_and_kind: Mapping[tuple[str, OperationKind], int] = msgspec.field(default_factory=dict)
+    """By the node that they were sent to. This includes failures that ``count`` leaves out, such as throttling."""
+
+    def without_nodes(self, nodes: Collection[str]) -> FailedRequests:
+        """Return the failures of the requests that were sent to other nodes."""
+        excused = Counter[OperationKind]()
+        for (node, kind), count in self.by_node_and_kind.items():
+            if node in nodes:
+                excused[kind] += count
+        count = max(0, self.count - excused.total())
+        return msgspec.structs.replace(self, count=count, by_kind=Counter(self.by_kind) - excused)
+
+
+class NodeLeftDown(NamedTuple):
+    """A node that one of our faults kept down from ``since`` until the load's end, while a quorum remained."""
+
+    node: str
+    since: float
 
 
 class UnexplainedFailures(Statement, frozen=True):
@@ -37,6 +65,14 @@ class UnexplainedFailures(Statement, frozen=True):
     error: str | None
     """The most frequent of the ``errors`` different texts."""
     errors: int
+
+
+class TooManyFailures(UnexplainedFailures, frozen=True):
+    """``count`` of the run's ``requests`` of one ``group`` failed."""
+
+    kind = "too_many_failures"
+    word = Reason.TOO_MANY_FAILURES
+    group: Literal["reads", "writes", "requests"]
 
 
 def election_periods(elections: Sequence[Election], last_begun_at: float | None = None) -> list[Period]:
@@ -63,15 +99,59 @@ def unexplained_failures(failures: Iterable[FailedRequests], disturbances: Itera
     ]
 
 
-def failed_requests_finding(unexplained: Iterable[FailedRequests], requests: int) -> Finding | None:
-    """Return a warning with the most frequent error; None if no failure is unexplained."""
+def without_nodes_left_down(
+    failures: Iterable[FailedRequests], left_down: Sequence[NodeLeftDown]
+) -> list[FailedRequests]:
+    """Return the failures without those of the requests to a node that we had left down by then."""
+    remaining = (
+        failed.without_nodes({down.node for down in left_down if down.since <= failed.until}) for failed in failures
+    )
+    return [failed for failed in remaining if failed.count]
+
+
+def failed_requests_finding(
+    unexplained: Iterable[FailedRequests], requests: int, decisive: Mapping[OperationKind, int] | None = None
+) -> Finding | None:
+    """Return a failure or a warning with the most frequent error; None if no failure is unexplained.
+
+    ``decisive`` counts the run's requests of each kind whose failures can fail it; None if no kind can.
+    """
     count = 0
     texts = Counter[str]()
+    by_kind = Counter[OperationKind]()
     for failed in unexplained:
         count += failed.count
         texts.update(failed.error_texts)
+        by_kind.update(failed.by_kind)
     if not count:
         return None
     error = max(texts, key=texts.__getitem__, default=None)
-    statement = UnexplainedFailures(count=count, requests=requests, error=error, errors=len(texts))
-    return Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics={"unexplained": count})
+    metrics = {"unexplained": count}
+    if excess := _group_over_limit(by_kind, decisive or {}):
+        failure = TooManyFailures(excess.failed, excess.sent, error, len(texts), excess.name)
+        return Finding.of_check(CHECK, FindingStatus.FAILED, failure, exit_code=EXIT_NO_SUCCESS, metrics=metrics)
+    warning = UnexplainedFailures(count=count, requests=requests, error=error, errors=len(texts))
+    return Finding.of_check(CHECK, FindingStatus.WARNING, warning, metrics=metrics)
+
+
+class _Group(NamedTuple):
+    name: Literal["reads", "writes", "requests"]
+    failed: int
+    sent: int
+
+
+def _group_over_limit(failed: Counter[OperationKind], sent: Mapping[OperationKind, int]) -> _Group | None:
+    """Return the reads or the writes if too many of them failed, and their sum if that holds for both."""
+
+    def group(name: Literal["reads", "writes"], kinds: Collection[OperationKind]) -> _Group:
+        chosen = [kind for kind in sent if kind in kinds]
+        return _Group(name, sum(failed[kind] for kind in chosen), sum(sent[kind] for kind in chosen))
+
+    reads = group("reads", READ_KINDS)
+    writes = group("writes", WRITE_KINDS)
+    over_limit = [
+        part for part in (reads, writes) if part.failed >= MIN_FAILURES and part.failed / part.sent > MAX_FAILED_SHARE
+    ]
+    if len(over_limit) > 1:
+        return _Group("requests", reads.failed + writes.failed, reads.sent + writes.sent)
+    return next(iter(over_limit), None)

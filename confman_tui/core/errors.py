@@ -137,6 +137,7 @@ class Reason(StrEnum):
     WRITES_DID_NOT_RESUME = "writes did not resume"
     WRITES_RESUMED_LATE = "writes resumed after the load"
     REQUESTS_FAILED = "requests failed"
+    TOO_MANY_FAILURES = "too many requests failed"
     NOT_OBSERVED = "not observed"
     NODE_CRASHED = "node crashed"
     NODE_DOWN = "node down"

@@ -81,6 +81,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         return preview_power_cut(injector, kind)
     targets = restart_order(injector) if fault == ROLLING_RESTART else [view.leader]
     plans = [injector.preview(kind, node, is_round=True) for node in targets]
+    starts_as_it_ran = _check_starts(injector, kind, view.leader)
     lines: list[str] = []
     for plan in plans:
         lines += plan.commands
@@ -88,16 +89,33 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         lines.append("# if the leadership moves meanwhile, the new leader goes last")
     elif rounds > 1:
         lines.append(f"# then {rounds - 1} more time{plural_s(rounds - 1)}, for the leader at that time:")
-        lines += [_command_template(injector.fault_methods, action) for action in (kind, UNDONE_BY[kind])]
+        lines.append(_command_template(injector.fault_methods, kind))
+        undo = UNDONE_BY[kind]
+        lines.append(
+            f"{undo} that node as it ran" if starts_as_it_ran else _command_template(injector.fault_methods, undo)
+        )
 
     warning = plans[0].warning
     if rounds > 1 or fault == ROLLING_RESTART:  # later rounds may hit any node
         of_any_node = check_possible_targets(injector, kind, view.membership.endpoints)
         further = [text for text in of_any_node if text not in warning]
         warning = " ".join([warning, *further]).strip()
-    if kind.ends_process and injector.fault_methods.why_unsupported(FaultKind.RESTART):
+    if kind.ends_process and injector.fault_methods.why_unsupported(FaultKind.RESTART) and not starts_as_it_ran:
         warning += f" The {PAST_TENSE[kind]} node stays down, and the drill ends, unless something else starts it."
     return replace(plans[0], commands=tuple(lines), warning=warning)
+
+
+def _check_starts(injector: FaultInjector, kind: FaultKind, leader: str) -> bool:
+    """Return whether a drill starts the leader again as it ran. Raises FaultRefusedError if nothing would start a voter
+    that it may kill."""
+    external = injector.external_nodes
+    if external is None or not injector.starts_as_it_ran_after(kind):
+        return False
+    for member in injector.log.view.membership.voters:
+        if member.endpoint and (why := external.why_it_would_stay_down(member.endpoint)):
+            problem = f"{injector.short_name(member.endpoint)} could not be started again ({why})"
+            raise FaultRefusedError(f"the drill was not started: {problem}; give --restart-cmd, or choose pause")
+    return not external.why_shown_process_is_not_startable(leader)
 
 
 def preview_undo_all(injector: FaultInjector) -> list[FaultPlan]:

@@ -37,7 +37,12 @@ from confman_tui.faults.local_nodes import processes_of
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
-from confman_tui.faults.own_processes.restarter import Restarter, start_caveat_of, why_not_startable
+from confman_tui.faults.own_processes.restarter import (
+    Restarter,
+    start_caveat_of,
+    why_not_startable,
+    why_nothing_would_start,
+)
 from confman_tui.faults.own_processes.signal_reach import reach_warning
 from confman_tui.faults.own_processes.start_record import StartOutcome
 from confman_tui.faults.shutdown import track_shutdown
@@ -110,7 +115,9 @@ class ExternalNodes:
         self._next_fault_s: dict[str, float | None] = {}
         self._next_permit: dict[str, DrillPermit | None] = {}
         self._permitted_restarts: dict[str, Undo] = {}
-        """By node, how to start the process again that a drill with a permit has ended."""
+        """By node, how to start the process again that a drill or a schedule has ended."""
+        self._to_start_as_it_ran: set[str] = set()
+        """The nodes whose latest kill or stop is undone without a restart command, and without a question."""
         self._restarted_by_guard: set[str] = set()
         self.restarter = Restarter(clock)
         self.guard = Guard(self.restarter.note_started)
@@ -159,12 +166,20 @@ class ExternalNodes:
         """Return a clause that says why the process that `describe` has shown could not be started again, or ""."""
         return why_not_startable(self._shown_processes[node].pid)
 
+    def why_it_would_stay_down(self, node: str) -> str:
+        """Return a clause that says why neither we nor a supervisor could start the node's process again. It is empty
+        too if no process is found: the fault is then refused anyway."""
+        try:
+            return why_nothing_would_start(self.process_of(node).pid)
+        except FaultRefusedError:
+            return ""
+
     def start_caveat(self, node: str) -> str:
         """Return a sentence on what the node's last shown or killed process needs besides a start, or ""."""
         return start_caveat_of(self._shown_processes.get(node) or self._ended_processes[node])
 
     def is_restart_permitted(self, node: str) -> bool:
-        """Return whether the user has confirmed the node's next start already, with the drill that has ended it."""
+        """Return whether the user has allowed the node's next start, with the drill or schedule that has ended it."""
         return node in self._permitted_restarts
 
     def check_start_as_it_ran(self, node: str) -> None:
@@ -267,7 +282,7 @@ class ExternalNodes:
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program.
 
-        - A drill with a permit has ended the node, and there is no restart command: the guard starts it as it ran.
+        - A drill or a schedule has ended the node, and there is no restart command: the guard starts it as it ran.
         - In the dashboard, there is neither a permit nor a restart command: this program starts it as it ran.
         - Otherwise the guard runs the user's restart command.
 
@@ -342,14 +357,22 @@ class ExternalNodes:
             )
 
     def _end_process(self, kind: FaultKind, node: str, process: ListeningProcess) -> None:
+        """Signal the process. Without a restart command, a drill's or schedule's fault is undone by starting the node
+        as it ran. If that is not possible, a permit does not cover the fault, while ``--allow-faults`` does: a
+        supervisor may start the node."""
+        has_permit = self._next_permit.get(node) is not None
+        self._to_start_as_it_ran.discard(node)
         if self._methods.starts_as_it_ran:
             self.restarter.remember(node, process.pid)
-        if self._starts_by_permit(node) and (why := self.restarter.why_never(node)):
-            raise FaultRefusedError(f"pid {process.pid} was left alone, since it could not be started again: {why}")
+            why = self.restarter.why_never(node)
+            if why and has_permit:
+                raise FaultRefusedError(f"pid {process.pid} was left alone, since it could not be started again: {why}")
+            if not why and self._next_fault_s.get(node) is not None:
+                self._to_start_as_it_ran.add(node)
         task = self._task(kind, node, process)
         if task.lasting_fault is not None:
             self.guard.submit(task)
-        if self._next_permit.get(node) is not None:
+        if has_permit or node in self._to_start_as_it_ran:
             self._permitted_restarts[node] = task.undo
         was_signalled = False
         try:
@@ -359,10 +382,6 @@ class ExternalNodes:
                 self.move_deadline(node, FaultKind.KILL, inf)
         if not was_signalled:
             raise FaultRefusedError(f"pid {process.pid} exited unexpectedly before it could be {PAST_TENSE[kind]}")
-
-    def _starts_by_permit(self, node: str) -> bool:
-        """Return whether the node's next kill or stop is to be undone by starting it as it ran."""
-        return self._methods.starts_as_it_ran and self._next_permit.get(node) is not None
 
     def _cancel_resume_at_exit(self, node: str) -> None:
         del self._paused[node]
@@ -402,7 +421,7 @@ class ExternalNodes:
         signalled = Undo() if process is None else Undo(pid=process.pid, identity=process.identity)
         if kind is FaultKind.PAUSE and process is not None:
             return signalled
-        if kind.ends_process and self._starts_by_permit(node):
+        if kind.ends_process and node in self._to_start_as_it_ran:
             return replace(signalled, start=self.restarter.record_of(node))
         log_path = self._restart_log(node) if kind.ends_process else ""
         undo = UNDONE_BY[kind]
@@ -431,7 +450,7 @@ class ExternalNodes:
                 is_shared=self._methods.is_shared(kind),
             )
         seconds = self._next_fault_s.pop(node, None)
-        can_restart = FaultKind.RESTART in self._methods.commands or self._starts_by_permit(node)
+        can_restart = FaultKind.RESTART in self._methods.commands or node in self._to_start_as_it_ran
         has_planned_restart = kind.ends_process and seconds is not None and can_restart
         if not (kind in REQUIRED_UNDO or has_planned_restart):
             return task

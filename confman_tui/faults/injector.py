@@ -125,6 +125,8 @@ class FaultInjector:
             risk = self.quorum_risk(kind, node, peer)
             target = self._control_for(kind).describe(node, kind, peer)
             signalled = self.nodes_without_command(kind) if by_key else None
+            if is_round:
+                signalled = self._signalled_nodes(kind)
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             consequence = "The first round has to wait" if is_round else f"{effect} until a node is back"
             warnings = [f"{consequence}: {risk}."] if risk else []
@@ -166,6 +168,10 @@ class FaultInjector:
             raise NotTheNodeError(f"{self.short_name(node)} is a proxy: faults need the members' own addresses")
         return external.check_signal(kind, node, membership.endpoints)
 
+    def starts_as_it_ran_after(self, kind: FaultKind) -> bool:
+        """Return whether this fault ends a process by a signal, and no command says how to start it again."""
+        return kind.ends_process and self.fault_methods.starts_as_it_ran and self._signalled_nodes(kind) is not None
+
     def check_paused_processes(self) -> None:
         """Record the state of each process whose pause is still to be confirmed."""
         for cycle in self.log.unrecovered():
@@ -182,7 +188,7 @@ class FaultInjector:
         return why or external.restarter.why_never(fault.node)
 
     def _describe_undo(self, undo: FaultKind, node: str, peer: str, signalled: ExternalNodes | None) -> tuple[str, str]:
-        """Return (the undo's confirmation line, a warning or ""). ``signalled`` is set if a key press is to signal the
+        """Return (the undo's confirmation line, a warning or ""). ``signalled`` is set if a key or drill signals the
         node's process, which may then be started again without a restart command."""
         line = self.confirmation_line(undo, node, peer=peer)
         why = self.fault_methods.why_unsupported(undo) if undo is FaultKind.RESTART else ""

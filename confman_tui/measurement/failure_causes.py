@@ -63,6 +63,8 @@ SAVED_CAUSE_TEXT = CAUSE_TEXT | {Cause.NOT_REPLICATED: "not replicated"}
 """What the error texts in JSON and CSV files call each cause. Scripts depend on these."""
 LOCAL_CAUSES = frozenset((Cause.OUT_OF_FILES, Cause.THIS_MACHINE))
 """Failures that say nothing of the cluster: the request never left this machine."""
+TIMEOUT_CAUSES = frozenset((Cause.TIMEOUT, Cause.NOT_REPLICATED))
+"""The client's timeout, and the server's own."""
 REFUSAL_CAUSES = frozenset((Cause.THROTTLED, Cause.DENIED))
 NOT_THE_CLUSTERS_CAUSES = REFUSAL_CAUSES | {Cause.PLUGIN_ERROR}
 """Failures that are about this client or its plug-in. They are never downtime, and have findings of their own."""

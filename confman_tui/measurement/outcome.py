@@ -92,6 +92,16 @@ class OperationOutcome(ShownPercentiles):
 
 
 @dataclass(frozen=True, slots=True)
+class CutOffRequest:
+    """A locustfile's request that was still open, ``waited_s`` after it was sent, when Locust stopped its user."""
+
+    kind: OperationKind
+    label: str
+    """Its type and name, as in `RunOutcome.named`."""
+    waited_s: float
+
+
+@dataclass(frozen=True, slots=True)
 class TaskError:
     """The exceptions that a locustfile's code raised at one place; ``frames`` is the traceback, outermost first."""
 
@@ -188,6 +198,8 @@ class RunOutcome(AllPercentiles):
     """Like the backlog of all requests, but from 1 % of the successes on, where `rps` is corrected from 3 % on."""
     think_s: float | None = None
     """How much of the window a user spent in think time: the mean of those that sent a request. Only with a count."""
+    hung: tuple[CutOffRequest, ...] = ()
+    """The requests that `hung_requests` counts; empty if not recorded."""
 
     def first_request_at(self, planned_warmup_s: float) -> float:
         """Return the time at which the load began, including any warm-up."""

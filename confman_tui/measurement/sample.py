@@ -26,7 +26,13 @@ class OperationSample(MedianAndTail):
     ok_after_window: int = 0
     """How many of the successful requests ended after the load was told to stop."""
     timeouts: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
-    """Like `latencies`, for the failed requests that timed out."""
+    """Like `latencies`, for the requests that timed out, or failed only after a second or more."""
+    failed_by_cause: Mapping[Cause, int] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
+    failed_by_node: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
+    """Both are set only in `SecondSample.operations`, until `SecondSample.compacted`."""
+
+    def compacted(self) -> OperationSample:
+        return replace(self, latencies={}, timeouts={}, failed_by_cause={}, failed_by_node={})
 
     @classmethod
     def merged(cls, parts: Collection[OperationSample], latencies: Mapping[int, int] | None = None) -> OperationSample:
@@ -218,8 +224,8 @@ class SecondSample(ShownPercentiles):
 
     def compacted(self) -> SecondSample:
         """Return a copy that takes less memory: it has no per-operation latencies and no list of stalled users."""
-        operations = {kind: replace(part, latencies={}, timeouts={}) for kind, part in self.operations.items()}
-        named = {name: replace(part, latencies={}, timeouts={}) for name, part in self.named.items()}
+        operations = {kind: part.compacted() for kind, part in self.operations.items()}
+        named = {name: part.compacted() for name, part in self.named.items()}
         return replace(self, stalled=(), operations=operations, named=named, without_warmup=None)
 
     @property

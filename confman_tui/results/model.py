@@ -211,9 +211,12 @@ class ThresholdOutcome:
     """Whether the threshold failed and, having the ``abort`` option, stopped the run."""
     is_lower_bound: bool = False
     with_timeouts: float | None = None
-    """Of a latency limit that passed: the value at which the requests that timed out would have failed it."""
+    """Only in saved runs whose latency limits left out the requests that timed out: the value at which these would have
+    failed a limit that passed."""
     lacks_writes: bool = False
     """Whether a limit on write downtime is inconclusive because nothing wrote, in all of the run or in a part."""
+    unanswered: int = 0
+    """Of a latency limit that did not pass: how many requests count in it that timed out or got no response."""
 
     @property
     def is_in_doubt(self) -> bool:

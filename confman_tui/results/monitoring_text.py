@@ -35,7 +35,9 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
 
 
 def _elections_text(summary: WatchSummary, now: float) -> str:
-    counts = summary.counts_by_cause_label
+    counts = dict(summary.counts_by_cause_label)
+    if summary.has_open_election:
+        counts["without a winner"] = 1
     total = sum(counts.values())
     when = "so far" if summary.started_at is None else since_text(summary.started_at, now)
     if not total:

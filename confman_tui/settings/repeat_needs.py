@@ -52,23 +52,21 @@ def lacks_allow_faults(settings: Settings) -> bool:
     return _lacks_signals(_steps_of(settings), methods)
 
 
-def _drill_lacks_restart(settings: Settings, methods: FaultInjectionMethods) -> bool:
-    """Return whether it is a drill whose nodes the dashboard has started as they ran, which no command can."""
-    if not (settings.traits.runs_fault_rounds and lacks_allow_faults(settings)):
-        return False
-    return fault_kind_of_drill(settings.fault).ends_process and bool(methods.why_unsupported(FaultKind.RESTART))
-
-
 def _missing_permissions(settings: Settings) -> Iterator[RepeatNeed]:
     methods = FaultInjectionMethods.from_settings(settings)
     steps = _steps_of(settings)
     if lacks_allow_faults(settings):
         yield RepeatNeed.ALLOW_FAULTS
-    if _lacks_restart(steps, methods) or _drill_lacks_restart(settings, methods):
+    if _lacks_restart(steps, methods):
         yield RepeatNeed.RESTART_CMD
-    has_faults = bool(steps) or settings.traits.runs_fault_rounds
-    if has_faults and methods.injects_by_command and not settings.yes:
+    if runs_fault_commands(settings) and not settings.yes:
         yield RepeatNeed.YES
+
+
+def runs_fault_commands(settings: Settings) -> bool:
+    """Return whether a schedule or drill injects faults by the user's commands, which takes ``--yes``."""
+    has_faults = bool(settings.faults and settings.takes("faults")) or settings.traits.runs_fault_rounds
+    return has_faults and FaultInjectionMethods.from_settings(settings).injects_by_command
 
 
 def _steps_of(settings: Settings) -> Schedule:

@@ -21,12 +21,16 @@ class SeedVolume:
     value_bytes: int
     permanent_bytes: int = 0
     """What the runs may write besides that no cleanup removes."""
+    quota_share: float = 0.0
+    """If not 0, the question is not about the fields above: the database may grow to this share of its quota."""
 
     @property
     def total_bytes(self) -> int:
         return self.entries * self.value_bytes + self.permanent_bytes
 
     def __str__(self) -> str:
+        if self.quota_share:
+            return f"until the database is at up to {100 * self.quota_share:.0f} % of its quota"
         seeded = f"{self.entries:,} keys of {format_size(self.value_bytes)}"
         if self.permanent_bytes:
             seeded += f" and up to {format_size(self.permanent_bytes)} that can never be deleted"
@@ -34,16 +38,10 @@ class SeedVolume:
 
 
 class UnconfirmedVolumeError(UsageError):
-    """Seeding would write more than `MAX_UNCONFIRMED_BYTES`, and nobody has confirmed that."""
+    """More would be written than is allowed without a confirmation, which the dashboard can ask for."""
 
-    def __init__(self, volume: SeedVolume) -> None:
-        what, instead = "seeding", "--tier, --payload or --entries"
-        if volume.permanent_bytes:
-            what, instead = "this", "--payload or --duration, or --payload-kind same"
-        super().__init__(
-            f"{what} would write {volume}, and more than {format_size(MAX_UNCONFIRMED_BYTES)} needs --yes; "
-            f"or choose a smaller {instead}"
-        )
+    def __init__(self, volume: SeedVolume, message: str) -> None:
+        super().__init__(message)
         self.volume = volume
 
 
@@ -64,4 +62,11 @@ def check(settings: Settings, confirmed_bytes: int = 0, permanent_bytes: int = 0
     `MAX_UNCONFIRMED_BYTES` and ``confirmed_bytes``, unless ``--yes`` or ``--read-only`` is set."""
     volume = replace(peak_volume(settings), permanent_bytes=permanent_bytes)
     if volume.total_bytes > max(MAX_UNCONFIRMED_BYTES, confirmed_bytes) and not (settings.yes or settings.read_only):
-        raise UnconfirmedVolumeError(volume)
+        what, instead = "seeding", "--tier, --payload or --entries"
+        if volume.permanent_bytes:
+            what, instead = "this", "--payload or --duration, or --payload-kind same"
+        raise UnconfirmedVolumeError(
+            volume,
+            f"{what} would write {volume}, and more than {format_size(MAX_UNCONFIRMED_BYTES)} needs --yes; "
+            f"or choose a smaller {instead}",
+        )

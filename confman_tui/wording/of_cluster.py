@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from math import ceil
 
+from confman_tui.checks.coming_outages import CertificateRunsOut, NearQuota
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
 from confman_tui.checks.node_errors import ErrorRepeated
@@ -288,3 +289,17 @@ class OtherIncidentsWording(NoteWording[OtherIncidents]):
 
     def sentence(self, found: OtherIncidents, names: NodeNames) -> str:
         return f"and {counted(found.count, 'other event')}"
+
+
+class NearQuotaWording(Wording[NearQuota]):
+    advice = Advice("quota", "compact and defragment the database, or raise its quota")
+
+    def sentence(self, found: NearQuota, names: NodeNames) -> str:
+        return names.in_quoted_text(found.text)
+
+
+class CertificateRunsOutWording(Wording[CertificateRunsOut]):
+    advice = Advice("certificate expiry", "renew the certificate")
+
+    def sentence(self, found: CertificateRunsOut, names: NodeNames) -> str:
+        return names.in_quoted_text(found.text)

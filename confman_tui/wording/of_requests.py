@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from confman_tui.checks.client_stall import ClientStall, LongestStall
 from confman_tui.checks.downtime import WriteDowntime
-from confman_tui.checks.failed_requests import UnexplainedFailures
+from confman_tui.checks.failed_requests import TooManyFailures, UnexplainedFailures
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted
@@ -111,9 +111,22 @@ class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
     advice = Advice(Reason.REQUESTS_FAILED, "read the nodes' logs")
 
     def sentence(self, found: UnexplainedFailures, names: NodeNames) -> str:
-        error = names.in_quoted_text(shown_error_text(found.error or ""))
-        example = in_brackets(f"most often {error}" if found.errors > 1 else error)
-        return f"{found.count:,} of {found.requests:,} requests failed outside any fault or election{example}"
+        return _unexplained_failures(found, "requests", names)
+
+
+class TooManyFailuresWording(Wording[TooManyFailures]):
+    advice = Advice(
+        Reason.TOO_MANY_FAILURES, "read the nodes' logs, or allow more with --threshold 'failures.rate<50%'"
+    )
+
+    def sentence(self, found: TooManyFailures, names: NodeNames) -> str:
+        return _unexplained_failures(found, found.group, names)
+
+
+def _unexplained_failures(found: UnexplainedFailures, noun: str, names: NodeNames) -> str:
+    error = names.in_quoted_text(shown_error_text(found.error or ""))
+    example = in_brackets(f"most often {error}" if found.errors > 1 else error)
+    return f"{found.count:,} of {found.requests:,} {noun} failed outside any fault or election{example}"
 
 
 class NoSuccessWording(Wording[NoSuccess]):

@@ -49,6 +49,7 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     imprecise = without_data.for_cause("the limit is within a downtime's ±", MEASURE_PRECISELY)
     inconclusive = Advice(Reason.THRESHOLD_INCONCLUSIVE, "run it again, and for longer if something had not ended")
     lacks_writes = inconclusive.for_cause("nothing wrote", "add --probe 100ms, or run a scenario that writes")
+    unanswered = inconclusive.for_cause("requests timed out", "raise the request timeout above the limit")
     omits_timeouts = Advice(
         Reason.THRESHOLD_OMITS_TIMEOUTS, "add a threshold on failures, or raise the request timeout"
     )
@@ -61,6 +62,8 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
             return self.without_data if found.threshold.value is None else self.imprecise
         if found.threshold.lacks_writes:
             return self.lacks_writes
+        if found.threshold.is_in_doubt and found.threshold.unanswered:
+            return self.unanswered
         if found.threshold.is_in_doubt:
             return self.inconclusive if found.threshold.with_timeouts is None else self.omits_timeouts
         if context.report_command:

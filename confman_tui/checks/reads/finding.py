@@ -34,7 +34,7 @@ class RegisterReadsChecked(Statement, frozen=True):
     """The result of the read check. The statement's ``nodes`` are the nodes that returned stale reads."""
 
     kind = "reads"
-    word = Reason.NONE  # it depends on ``--check-reads strict``, so `reads_finding` sets it
+    word = Reason.NONE  # it depends on ``--check-reads strict`` too, so `reads_finding` sets it
     model_field = "verdict"
     verdict: ReadsVerdict
 
@@ -132,7 +132,7 @@ def _examples(
 
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
-    """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``.
+    """Return the finding. A violation is a failure if the system promises linearizable reads, or if ``strict``.
 
     ``strict`` is ``--check-reads strict``. An undecided check, such as one with too few reads, never passes: it is a
     warning, which the run's verdict names only if ``strict``. If a part of the run was not observed, a ``strict`` check
@@ -142,7 +142,8 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
     metrics: dict[str, Value] = {"reads": verdict.reads, "stale": verdict.stale}
     finding = Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics=metrics)
     violated = verdict.unexplained or verdict.stale > 0
-    if verdict.unexplained and strict:
+    # A stale read is a proof by itself, even if the search for an order has given up.
+    if violated and (strict or verdict.promised):
         return replace(
             finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief=Reason.NOT_LINEARIZABLE
         )

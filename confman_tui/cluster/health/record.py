@@ -31,6 +31,8 @@ class SeenFinding:
     """The latest form of the finding that was neither a timeout nor an error response. It replaces ``finding`` once
     the problem has ended. While a killed node starts again, its polls may time out or get errors, and those last
     moments should not describe the whole time in which it was down."""
+    active_s: float = 0.0
+    """For how long it has been active without a break; 0 if it is not."""
 
     @property
     def text(self) -> str:
@@ -57,6 +59,7 @@ def _after_presence(seen: SeenFinding, finding: HealthFinding, at: float, elapse
         times=times,
         seconds=seconds,
         active=True,
+        active_s=seen.active_s + elapsed_s if seen.active else 0.0,
         cleared=False,
         last_at=at,
         without_timeout=seen.without_timeout if may_be_starting else finding,
@@ -70,6 +73,7 @@ def _after_absence(seen: SeenFinding, health: ClusterHealth, elapsed_s: float) -
         finding=seen.without_timeout or seen.finding,
         seconds=seen.seconds + elapsed_s if seen.active else seen.seconds,
         active=False,
+        active_s=0.0,
         cleared=seen.cleared or shows_end_of(seen.finding, health),
     )
 

@@ -125,6 +125,12 @@ class HealthTracker:
                 self._balanced_members.add_response(poll.response, poll.check)
             return _alarms_and_check_results(reports) != before
 
+    def largest_db_bytes(self, endpoints: Iterable[str]) -> int:
+        """Return the size of the largest database among these members at their latest polls; 0 if none told it."""
+        with self._lock:
+            polled = (self._reports[endpoint] for endpoint in endpoints if endpoint in self._reports)
+            return max((reports.vitals.db_bytes or 0 for reports in polled), default=0)
+
     def record_certificates(self, expiries: Sequence[Expiry]) -> None:
         self.certificate_expiries = expiries
 

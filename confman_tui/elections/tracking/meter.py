@@ -49,8 +49,8 @@ class ElectionMeter:
 
     An election lasts from the loss of the leader until a leader serves, a write is acknowledged and all live nodes
     agree. It is timed from the injected fault that explains it, or else from when the old leader last worked. A leader
-    that comes back by itself counts too. A second fault, or a leader that falls before any write was acknowledged,
-    belongs to the same election, unless that began with a handover.
+    that comes back by itself counts too. A second fault, or a leader that falls before it acknowledged any of the
+    waiting writes, belongs to the same election, unless that began with a handover.
 
     `on_fact` and `tick` return each election twice: when it is over, and when its recovery is known or no
     longer waited for.
@@ -64,15 +64,18 @@ class ElectionMeter:
         *,
         transfers: bool = False,
         resigns: bool = False,
+        usual_election_s: float = 0.0,
     ) -> None:
         """``timeout_s`` is the system's longest election timeout; ``transfers``: whether leaders can hand over.
-        ``resigns``: whether they may also step down on request without a recognizable handover."""
+        ``resigns``: whether they may also step down on request without a recognizable handover.
+        ``usual_election_s`` is how long to wait for the successor of a leader that we have taken away."""
         self._writes = writes
         self._view: ClusterView | None = None
         self._faults = faults
         self._supports_transfer = transfers
         self._may_resign = resigns
         self._election_timeout_s = timeout_s
+        self._usual_election_s = usual_election_s
         self._responses = ResponseLog(timeout_s)
         self._leading_since = 0.0
         self._term: int | None = None
@@ -178,6 +181,14 @@ class ElectionMeter:
             return self._measure_recovery(opened, now)
         return handovers + self._finish_election(opened, now) if may_end and self._is_over(opened, now) else handovers
 
+    def conclude(self, now: float) -> tuple[Election, ...]:
+        """Return the elections that have a winner, without waiting any longer for followers or a write, because a
+        result is about to be built."""
+        opened = self._open_election
+        if opened is not None and opened.ended is None and opened.has_winner:
+            return self._finish_election(opened, now)
+        return self._finish_handovers(inf)
+
     def as_observed(self, election: Election, unobserved: UnobservedTime) -> Election:
         """Return a reported election without what lies in time that was not observed."""
         return without_unobserved_steps(election, unobserved, dict(self._first_failures).get(election.origin))
@@ -197,23 +208,28 @@ class ElectionMeter:
     def _on_leader_lost(self, fact: Fact, node: str, step: ElectionStep) -> tuple[Election, ...]:
         """Open an election for the loss of the leader ``node``, and return the elections that this ends.
 
-        If the previous election is still being measured, there are four situations:
+        If the previous election is still being measured, there are six situations:
 
+        - We have killed A, whose followers served on for a while. A never led again, so it is still that election.
         - It seems to be a handover: A hands over to B at 5.0 s, and B to C at 5.1 s. These are two elections. The first
           waits in ``_earlier_handovers`` until A is seen to follow.
         - A write was acknowledged under its winner. It is over, even if not all nodes have followed yet.
-        - No write was: A is killed at 5.0 s, B leads from 6.0 s and is paused at 6.25 s, and C leads from 8.0 s. For
-          clients that is one outage, so it stays one election, from A to C. No new election is opened.
+        - It has a winner, and nobody writes. It is over too, since only polls tell one election from the next.
+        - Writes were sent, but none was acknowledged: A is killed at 5.0 s, B leads from 6.0 s and is paused at 6.25 s,
+          and C leads from 8.0 s. For clients that is one outage, so it stays one election, from A to C.
         - It is over, and only waits for the throughput to recover. That waiting ends here.
         """
         ended: tuple[Election, ...] = ()
         opened = self._open_election
         if opened is not None and opened.ended is None:
+            if opened.awaits_successor:
+                opened.claim = opened.serving = opened.agree = opened.new_leader = opened.term_after = None
+                return ()
             if self._supports_transfer and opened.may_be_transfer(self._writes, self._responses):
                 opened.is_handed_on = True
                 self._earlier_handovers.append(opened)
                 ended = self._finish_handovers(step.at - FOLLOWING_LIMIT_S)
-            elif opened.has_write_since_serving(self._writes):
+            elif opened.has_write_since_serving(self._writes) or (opened.has_winner and self._is_unwritten(opened)):
                 ended = self._finish_election(opened, step.at)
             else:
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
@@ -289,12 +305,17 @@ class ElectionMeter:
             opened.agree = ElectionStep(max(since, claimed.at), opened.serving.uncertainty)
 
     def _is_over(self, open_election: OpenElection, now: float) -> bool:
+        if open_election.awaits_successor and now - open_election.origin < self._usual_election_s:
+            return False
         given_up = now - open_election.serving_seen_at > FOLLOWING_LIMIT_S
-        tried = self._writes.last_started
-        unwritten = tried is None or tried < open_election.origin - POLL_TOLERANCE_S
-        quiet = unwritten and now - open_election.serving_seen_at > 1.0
+        quiet = self._is_unwritten(open_election) and now - open_election.serving_seen_at > 1.0
         settled = open_election.agree is not None or bool(self._faults.isolated) or open_election.term_after is None
         return given_up or (settled and (quiet or open_election.has_write_since_serving(self._writes)))
+
+    def _is_unwritten(self, open_election: OpenElection) -> bool:
+        """Return whether no write was sent since the election began."""
+        tried = self._writes.last_started
+        return tried is None or tried < open_election.origin - POLL_TOLERANCE_S
 
     def _finish_handovers(self, given_up_before: float) -> tuple[Election, ...]:
         """Return, in their order, the earlier handovers whose old leader has followed or is no longer waited for."""

@@ -12,7 +12,7 @@ from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.core.silence import LONG_SILENCE_S
+from confman_tui.core.silence import LONG_SILENCE_S, MIN_DOWNTIME_S
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.tracking.cause import (
     MIN_SILENCE_BEFORE_CAMPAIGN_S,
@@ -25,6 +25,7 @@ from confman_tui.elections.tracking.cause import (
 from confman_tui.elections.tracking.first_failure import FirstFailure
 from confman_tui.elections.tracking.transfer import MAX_TRANSFER_S, transfer_evidence
 from confman_tui.elections.write_downtime import with_write_gap
+from confman_tui.settings.faults.kinds import FaultKind
 
 LEFT_WITHIN_S = 3.0
 """If the old leader is removed from the member list this soon after the election, it left on purpose."""
@@ -67,6 +68,8 @@ class OpenElection:
     old_leader_rejoined_at: float | None = None
     """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
     old_leader_stepped_down: bool = False
+    old_leader_responds: bool = False
+    """Whether it responded to its latest poll."""
     was_deposed: bool = False
     """Whether a poll has shown the old leader in another role, or another node as the leader."""
     is_loss_presumed: bool = False
@@ -104,6 +107,8 @@ class OpenElection:
         ``log`` forgets old polls, so a copy is kept once they reach `LONG_SILENCE_S` beyond the successor's campaign.
         """
         self._first_failure.record_poll(poll, log, self.membership)
+        if poll.node == self.old_leader:
+            self.old_leader_responds = poll.kind is PollKind.ANSWER
         if poll.node == self.old_leader and self.serving is None and _reports_other_role(poll):
             self.was_deposed = True
         if poll.node == self.old_leader and self.old_leader_rejoined_at is None:
@@ -126,6 +131,21 @@ class OpenElection:
     def campaign(self) -> ElectionStep | None:
         """The step that first showed a successor: `term` or, on a system without terms, `claim`."""
         return self.term or (self.claim if self.term_before is None else None)
+
+    @property
+    def has_winner(self) -> bool:
+        """Whether a leader serves that is not just the old leader in its old term."""
+        is_same_leadership = (self.new_leader, self.term_after) == (self.old_leader, self.term_before)
+        return self.serving is not None and not is_same_leadership
+
+    @property
+    def awaits_successor(self) -> bool:
+        """Whether the old leader only seems to serve, because its followers do: we have killed, stopped or paused it,
+        and it does not respond."""
+        fault = self.fault
+        is_frozen = fault is not None and fault.node == self.old_leader and fault.kind is FaultKind.PAUSE
+        is_away = (self._has_ended_old_leader or is_frozen) and not self.old_leader_responds
+        return is_away and self.serving is not None and not self.has_winner
 
     @property
     def _has_ended_old_leader(self) -> bool:
@@ -176,7 +196,10 @@ class OpenElection:
         )
         until = (serving or self.lost).at
         if self.has_write_since_serving(writes):
-            election = with_write_gap(election, writes.longest_gap(self.origin, until))
+            gap = writes.longest_gap(self.origin, until)
+            election = with_write_gap(election, gap)
+            if gap is None and (writes.last_ack_before(until) or 0.0) > until - MIN_DOWNTIME_S:
+                election = replace(election, first_write_s=0.0)  # the writes never stopped
         if election.first_write_s is not None:
             until = self.origin + election.first_write_s
         reads_ok, reads_failed = _reads_between(reads, self.origin, until)

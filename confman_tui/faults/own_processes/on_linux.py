@@ -15,7 +15,13 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from confman_tui.faults.own_processes.invocation import Invocation
-from confman_tui.faults.own_processes.start_record import NO_STREAM, NotStartableError, StartRecord, Stream
+from confman_tui.faults.own_processes.start_record import (
+    NO_STREAM,
+    NotStartableError,
+    StartRecord,
+    Stream,
+    SupervisedError,
+)
 
 _OWN = Path("/proc/self")
 _NAMESPACES = ("mnt", "net", "pid", "user", "ipc", "uts", "cgroup", "time")
@@ -37,7 +43,7 @@ def read_invocation(pid: int) -> Invocation:
 
 def read_start(pid: int) -> StartRecord:
     if sys.platform != "linux":
-        raise NotStartableError("this system has no /proc")
+        raise SupervisedError("this system has no /proc")
     proc = Path("/proc", str(pid))
     status = _status(proc)
     _check_surroundings(proc, status)
@@ -74,15 +80,15 @@ def _check_surroundings(proc: Path, status: Mapping[str, str]) -> None:
     """Raise NotStartableError unless a process that this program starts would be where the node is, with its rights."""
     own = _status(_OWN)
     if status["Uid"] != own["Uid"]:
-        raise NotStartableError("it runs as another user")
+        raise SupervisedError("it runs as another user")
     if status["Gid"] != own["Gid"]:
-        raise NotStartableError("it runs with another group than this program")
+        raise SupervisedError("it runs with another group than this program")
     shared = [*(f"ns/{name}" for name in _NAMESPACES if (_OWN / "ns" / name).exists()), "root"]
     if not all((proc / name).samefile(_OWN / name) for name in shared):
-        raise NotStartableError("it runs in a container, or in other namespaces than this program")
+        raise SupervisedError("it runs in a container, or in other namespaces than this program")
     unit, own_unit = (service_unit((each / "cgroup").read_text(errors="replace")) for each in (proc, _OWN))
     if unit and unit != own_unit:
-        raise NotStartableError(f"it belongs to the service {unit}")
+        raise SupervisedError(f"it belongs to the service {unit}")
     if unit != own_unit:
         raise NotStartableError(f"it would become a part of this program's service, {own_unit}")
 
@@ -96,7 +102,7 @@ def _input(proc: Path, parent: str, invocation: Invocation) -> Stream:
         return Stream(os.fsencode(link.readlink()))
     invocation.check_needs_no_input()
     if link.is_fifo() and _writes_to(parent, link):
-        raise NotStartableError(f"pid {parent} started it, and controls it through a pipe")
+        raise SupervisedError(f"pid {parent} started it, and controls it through a pipe")
     return NO_STREAM
 
 
@@ -115,7 +121,7 @@ def _output(link: Path) -> Stream:
     if stat.S_ISCHR(found.st_mode):
         raise NotStartableError("it writes to a terminal", has_terminal=True)
     if not stat.S_ISREG(found.st_mode):
-        raise NotStartableError(f"it writes to a {'socket' if stat.S_ISSOCK(found.st_mode) else 'pipe'}")
+        raise SupervisedError(f"it writes to a {'socket' if stat.S_ISSOCK(found.st_mode) else 'pipe'}")
     if not found.st_nlink:
         raise NotStartableError("its output file was deleted")
     return Stream(os.fsencode(link.readlink()), stat.S_IMODE(found.st_mode))

@@ -15,6 +15,10 @@ class NotStartableError(Exception):
         self.has_terminal = has_terminal
 
 
+class SupervisedError(NotStartableError):
+    """The reason is a sign that something else may start the process again, such as systemd or a container's engine."""
+
+
 class Stream(msgspec.Struct, frozen=True):
     """The regular file, or ``/dev/null``, behind a standard stream."""
 

@@ -18,6 +18,7 @@ from functools import wraps
 from hashlib import blake2b
 from math import inf, isfinite
 from typing import Any
+from urllib.parse import urlsplit
 
 from gevent import GreenletExit, getcurrent
 from locust.exception import CatchResponseError
@@ -37,8 +38,10 @@ from confman_tui.load.transport.failures import ErrorReply, RequestFailure, fail
 from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.workers.protocol.messages import sanitize_text
 from confman_tui.measurement.failure_causes import REFUSAL_CAUSES, Cause
+from confman_tui.measurement.outcome import CutOffRequest
 from confman_tui.measurement.sample import UNKNOWN_NODE as UNKNOWN_NODE
 from confman_tui.settings.values import MAX_USERS
+from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import HttpRequest, Refusal, System
 from confman_tui.systems.request_kinds import READ_TYPES, WRITE_TYPES, IsRead
 
@@ -145,12 +148,20 @@ class Meter:
             try:
                 return request(*arguments, **keywords)
             except GreenletExit:
-                self.stalls.on_request_cut_off(user_number, at, now())
+                method = arguments[0] if arguments else keywords.get("method")
+                name = keywords.get("name") or getattr(session, "request_name", None) or url
+                self.stalls.on_request_cut_off(user_number, self._cut_off_request(method, url, name, at), now())
                 raise
             finally:
                 self.in_flight.pop(user_number, None)
 
         return timed_request
+
+    def _cut_off_request(self, method: Any, url: Any, name: Any, sent_at: float) -> CutOffRequest:
+        """Describe a request for which Locust will fire no event."""
+        _method, _name, label, is_read = self._stats_rows.get((method, name)) or self._new_stats_row(method, name)
+        is_read = is_read or self._is_read(HttpRequest(str(method).upper(), urlsplit(str(url)).path, None))
+        return CutOffRequest(OperationKind.GET if is_read else OperationKind.PUT, label, now() - sent_at)
 
     def on_request(
         self,

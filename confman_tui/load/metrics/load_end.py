@@ -9,6 +9,7 @@ from msgspec import Meta, Struct
 
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.load.metrics.second_counts import Seconds
+from confman_tui.measurement.outcome import CutOffRequest
 from confman_tui.settings.values import MAX_USERS
 
 _UNUSUAL_WAIT_FACTOR = 1.5
@@ -24,8 +25,8 @@ class LoadEnd(Struct, frozen=True):
     """The longest wait of a user, up to its last failure, that no success has ended."""
     cut_off_requests: Annotated[int, Meta(ge=0, le=10**12)] = 0
     """A locustfile's requests whose users Locust stopped; they are in no count."""
-    cut_off_s: Annotated[tuple[Seconds, ...], Meta(max_length=MAX_USERS)] = ()
-    """The ages of the long ones among them."""
+    long_cut_off: Annotated[tuple[CutOffRequest, ...], Meta(max_length=MAX_USERS)] = ()
+    """Those of them that had waited for a second or more."""
     think_s: Annotated[float, Meta(ge=0, le=1e12)] = 0.0
     senders: Annotated[int, Meta(ge=0, le=MAX_USERS)] = 0
     """With a count: how many users sent a request in the window. ``think_s`` is their think time in all."""
@@ -44,7 +45,7 @@ class LoadEnd(Struct, frozen=True):
             all_were_failing=any(part.all_were_failing for part in parts),
             failed_wait_s=max((part.failed_wait_s for part in parts), default=0.0),
             cut_off_requests=sum(part.cut_off_requests for part in parts),
-            cut_off_s=tuple(age_s for part in parts for age_s in part.cut_off_s),
+            long_cut_off=tuple(request for part in parts for request in part.long_cut_off),
             think_s=sum(part.think_s for part in parts),
             senders=sum(part.senders for part in parts),
             last_response_s=max(last_responses, default=None) if len(last_responses) == len(parts) else None,
@@ -55,12 +56,12 @@ class LoadEnd(Struct, frozen=True):
     def mean_think_s(self) -> float | None:
         return round(self.think_s / self.senders, 6) if self.senders else None
 
-    def hung_requests(self, p99_us: int | None) -> int:
-        """Count the cut-off requests that were not ordinary ones in a run with this p99."""
-        return sum(_is_unusual(age_s, p99_us) for age_s in self.cut_off_s)
+    def hung_requests(self, p99_us: int | None) -> tuple[CutOffRequest, ...]:
+        """Return the cut-off requests that were not ordinary ones in a run with this p99."""
+        return tuple(request for request in self.long_cut_off if _is_unusual(request.waited_s, p99_us))
 
     def has_unfinished_stall(self, p99_us: int | None) -> bool:
-        return self.all_were_failing or _is_unusual(max((self.failed_wait_s, *self.cut_off_s)), p99_us)
+        return self.all_were_failing or _is_unusual(self.failed_wait_s, p99_us) or bool(self.hung_requests(p99_us))
 
 
 NOTHING_UNFINISHED = LoadEnd()

@@ -14,6 +14,7 @@ from math import inf
 from typing import Any, Protocol
 
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.second_counts import (
     MAX_NUMBER,
@@ -28,7 +29,13 @@ from confman_tui.load.metrics.second_counts import (
 from confman_tui.load.metrics.stalls import StallMeter, oldest_s
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
-from confman_tui.measurement.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
+from confman_tui.measurement.failure_causes import (
+    LOCAL_CAUSES,
+    NOT_THE_CLUSTERS_CAUSES,
+    TIMEOUT_CAUSES,
+    Cause,
+    ServerReply,
+)
 from confman_tui.measurement.plan import LOCUST_ROWS
 from confman_tui.measurement.sample import MIN_WAITING_S, SLICES_PER_S
 from confman_tui.measurement.server_replies import ReplyCollector
@@ -36,8 +43,6 @@ from confman_tui.measurement.window import MeasuredWindow
 from confman_tui.settings.workload import READ_KINDS
 
 _KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
-_TIMEOUT_CAUSES = (Cause.TIMEOUT, Cause.NOT_REPLICATED)
-"""The client's timeout, and the server's own."""
 _CAUSES_UNRELATED_TO_ELECTIONS = LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES
 """The request never left this machine, or was refused for a reason of the client's own."""
 _SLICE_MASKS = tuple(-1 << max(0, bits - 6) for bits in range(64))
@@ -183,7 +188,8 @@ class Recorder:
         waited_ms = min(waited_us // 1000, MAX_NUMBER)
 
         # By node, member and label.
-        has_timed_out = failure.cause in _TIMEOUT_CAUSES
+        # A request that fails only after a long wait has timed out somewhere, whatever its error says.
+        has_timed_out = failure.cause in TIMEOUT_CAUSES or took_us >= STALL_THRESHOLD_S * 1e6
         for counts in self._counts_of(group):
             counts.failed += 1
             if has_timed_out:
@@ -290,7 +296,7 @@ class Recorder:
             all_were_failing=context.stalls.are_all_failing,
             failed_wait_s=context.stalls.failed_wait_s,
             cut_off_requests=context.stalls.cut_off_requests,
-            cut_off_s=tuple(context.stalls.cut_off_s),
+            long_cut_off=tuple(context.stalls.long_cut_off),
         )
 
     def _take_requests(self, at: float) -> SecondCounts:

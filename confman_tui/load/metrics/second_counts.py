@@ -71,7 +71,7 @@ class OperationCounts(Struct, array_like=True):
     ok_after_window: Number = 0
     """How many of the successful requests ended after the load was told to stop."""
     timeouts: Latencies = {}
-    """How long the failed requests that timed out had waited, rounded down to whole milliseconds."""
+    """How long the requests waited that timed out, or failed after a second or more; in whole milliseconds."""
     latencies_after_window: Latencies = {}
     """Those of ``latencies`` that ended after the load was told to stop."""
     ok_by_slice: CountsBySlice = {}

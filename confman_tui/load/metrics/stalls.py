@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from confman_tui.core.silence import MIN_DOWNTIME_S, STALL_THRESHOLD_S
 from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.outcome import CutOffRequest
 from confman_tui.settings.values import MAX_USERS
 
 _IDLE_SCAN_EVERY_S = 0.02
@@ -40,8 +41,8 @@ class StallMeter:
         self.failed_wait_s = 0.0
         """The longest wait, up to its last failure, of a user that stopped without another success."""
         self.cut_off_requests = 0
-        self.cut_off_s = deque[float](maxlen=MAX_USERS)
-        """The ages of the long ones among the requests that were cut off without being counted."""
+        self.long_cut_off = deque[CutOffRequest](maxlen=MAX_USERS)
+        """The long ones among the requests that were cut off without being counted."""
         self._failing: dict[int, float] = {}
         """By user whose latest request failed, how long it had waited by then."""
         self._all_failing_since: float | None = None
@@ -105,10 +106,10 @@ class StallMeter:
             self._has_unfinished_stall = True
         self.end_wait(user, at)
 
-    def on_request_cut_off(self, user: int, sent_at: float, at: float) -> None:
+    def on_request_cut_off(self, user: int, request: CutOffRequest, at: float) -> None:
         self.cut_off_requests += 1
-        if at - sent_at >= STALL_THRESHOLD_S:
-            self.cut_off_s.append(at - sent_at)
+        if request.waited_s >= STALL_THRESHOLD_S:
+            self.long_cut_off.append(request)
             self._has_unfinished_stall = True
         self.on_user_stopped(user, at)
 

@@ -200,6 +200,7 @@ class RunTotals:
         # Unfinished requests are compared with this p99 to tell whether they hung. Their age counts from when they
         # were sent, so an open loop uses its uncorrected p99, which leaves out the wait for a free user.
         p99_us = (outcome.uncorrected or outcome).p99_us
+        hung = end.hung_requests(p99_us)
         outcome = replace(
             outcome,
             window_s=times.length_s,
@@ -208,7 +209,8 @@ class RunTotals:
             ok_after_window=sums.ok_after_window,
             shortfall=sums.shortfall(times),
             not_started=max(self._not_started, end.never_sent),
-            hung_requests=end.hung_requests(p99_us),
+            hung_requests=len(hung),
+            hung=hung,
             stall_unfinished=end.has_unfinished_stall(p99_us),
             think_s=end.mean_think_s,
         )

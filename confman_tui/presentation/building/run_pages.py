@@ -203,8 +203,14 @@ def _drill_sections(drill: DrillResult, names: NodeNames) -> list[Section]:
 
 def _elections_outside_rounds(load: ScenarioResult, drill: DrillResult, names: NodeNames) -> Section:
     of_rounds = {round_.election.origin for round_ in drill.rounds if round_.election is not None}
-    section = elections_section([election for election in load.elections if election.origin not in of_rounds], names)
-    return replace(section, table=replace(section.table, title="Other elections")) if section.table else section
+    others = [election for election in load.elections if election.origin not in of_rounds]
+    section = elections_section(others, names)
+    if not section.table:
+        return section
+    table = replace(section.table, title="Other elections")
+    if all(election.stalled for election in others):
+        return replace(section, table=table)
+    return replace(section, table=table, brief=replace(table, notes=()), may_be_cut=True)
 
 
 def series_page(series: RunSeries) -> ResultPage:

@@ -175,7 +175,7 @@ def _without_explained_verdicts(
     rows: Sequence[MetricComparison], before: PooledSamples, after: PooledSamples
 ) -> tuple[MetricComparison, ...]:
     """Withhold the verdicts that failed requests, a lower bound or an earlier release's measuring can explain."""
-    rows = without_unproven_verdicts(rows, before.lower_bounds, after.lower_bounds)
+    rows = without_unproven_verdicts(rows, before.samples, after.samples)
     return tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in rows)
 
 

@@ -7,7 +7,7 @@ values of the old and the new samples, and gives each metric a verdict.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from statistics import fmean, median
 
 from confman_tui.measurement.outcome import RunOutcome
@@ -20,6 +20,7 @@ from confman_tui.results.comparison.model import (
     MetricComparison,
     SignificanceTest,
 )
+from confman_tui.results.comparison.unanswered import Understatements, understatements_of
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.joint_test import ERROR_RATE, MetricSamples, adjusted_p_values, has_enough_runs
@@ -79,6 +80,7 @@ class Sample:
     """An ID that the repeats of one ``--repeat``, or the rounds of one drill, share."""
     lower_bounds: tuple[str, ...] = ()
     """The names of the metrics whose true value may be higher."""
+    understatements: Understatements = field(default_factory=dict, kw_only=True)
     rps_by_earlier_rule: float | None = None
     """The throughput as 0.9.0 would have computed it; None for a run of 0.9.0 or earlier, which needs no such value."""
     conditions: RunConditions | None = None
@@ -109,6 +111,7 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
         _none_if_negative(result.entries_before),
         completed=not outcome.stopped_early,
         lower_bounds=table.lower_bounds_in(result),
+        understatements=understatements_of(result),
         load_stood_still=bool(result.load_standstills),
     )
     if outcome.window_s is not None and result.duration_s:  # runs of 0.9.0 or earlier have no window

@@ -78,14 +78,6 @@ class PooledSamples(msgspec.Struct):
     def is_drill(self) -> bool:
         return self.manifests[0].kind is RunKind.DRILL
 
-    @property
-    def lower_bounds(self) -> set[str]:
-        """The names of the metrics whose true value may be higher in any sample."""
-        names: set[str] = set()
-        for sample in self.samples:
-            names.update(sample.lower_bounds)
-        return names
-
     def use_oldest_rule(self, all_samples: Sequence[Sample]) -> None:
         """Recompute this side's throughputs as the oldest release among ``all_samples``, those of both sides, did.
         Releases have computed throughput in different ways, which `earlier_rule` lists."""

@@ -2,6 +2,7 @@
 
 - Failing is no speed-up. A side that answers its slowest requests with an error, or lets them time out, has lower
   latencies, and its users get to send more.
+- Even without more failures, a side's latencies may be lower only because its slowest requests timed out or hung.
 - A lower bound can show that its side has the higher value, but not the lower one.
 """
 
@@ -10,9 +11,11 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from statistics import median
+from typing import Protocol
 
 from confman_tui.results.comparison.metrics import FAILURE_RATE, including_zero, is_of_speed
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, OldOrNew
+from confman_tui.results.comparison.unanswered import Understatements, usual_factor
 
 _CLEAR_FACTOR = 2.0
 _CLEAR_DIFFERENCE = 0.05
@@ -44,22 +47,52 @@ def failing_side(rows: Sequence[MetricComparison]) -> OldOrNew | None:
     return side_with_more_failures(failed.old_values, failed.new_values)
 
 
+class MeasuredRun(Protocol):
+    """What one run of a side says about the limits of its own values."""
+
+    @property
+    def lower_bounds(self) -> Collection[str]:
+        """The names of the metrics whose true value may be higher."""
+
+    @property
+    def understatements(self) -> Understatements: ...
+
+
 def without_unproven_verdicts(
-    rows: Sequence[MetricComparison], old_lower_bounds: Collection[str], new_lower_bounds: Collection[str]
+    rows: Sequence[MetricComparison], old: Sequence[MeasuredRun], new: Sequence[MeasuredRun]
 ) -> tuple[MetricComparison, ...]:
-    """The lower bounds are the names of the metrics that are one in any run of that side."""
     failing = failing_side(rows)
     checked = []
     for row in rows:
         name = row.metric.name
-        row = replace(row, old_is_lower_bound=name in old_lower_bounds, new_is_lower_bound=name in new_lower_bounds)
+        row = replace(
+            row,
+            old_is_lower_bound=any(name in run.lower_bounds for run in old),
+            new_is_lower_bound=any(name in run.lower_bounds for run in new),
+        )
         lower_value_is_bound = row.old_is_lower_bound if (row.shift or 0.0) > 0 else row.new_is_lower_bound
         if is_of_speed(row.metric) and failing is not None and row.better_side == failing:
             row = withheld(row, ComparisonVerdict.FAILURES_DIFFER)
         elif lower_value_is_bound and row.better_side is not None:
             row = withheld(row, ComparisonVerdict.LOWER_BOUND)
+        elif row.better_side == "old" and _gains_by_unanswered(row, faster=old, slower=new):
+            row = withheld(replace(row, old_is_lower_bound=True), ComparisonVerdict.LOWER_BOUND)
+        elif row.better_side == "new" and _gains_by_unanswered(row, faster=new, slower=old):
+            row = withheld(replace(row, new_is_lower_bound=True), ComparisonVerdict.LOWER_BOUND)
         checked.append(row)
     return tuple(checked)
+
+
+def _gains_by_unanswered(row: MetricComparison, faster: Sequence[MeasuredRun], slower: Sequence[MeasuredRun]) -> bool:
+    """Return whether half or more of a side's lead in a latency goes once both sides' unanswered requests count. Half
+    of a lead by a factor of 9 is a factor of 3."""
+    name = row.metric.name
+    of_faster = usual_factor([run.understatements for run in faster], name)
+    of_slower = usual_factor([run.understatements for run in slower], name)
+    if of_faster <= of_slower:
+        return False
+    low, high = sorted((median(row.old_values), median(row.new_values)))
+    return low * (of_faster / of_slower) ** 2 >= high
 
 
 def withheld(row: MetricComparison, why: ComparisonVerdict) -> MetricComparison:

@@ -29,6 +29,7 @@ _OF_A_LOST_QUORUM = frozenset(
         Reason.WRITES_DID_NOT_RESUME,
         Reason.WRITES_RESUMED_LATE,
         Reason.REQUESTS_FAILED,
+        Reason.TOO_MANY_FAILURES,
         Reason.NO_SUCCESS,
         Reason.NO_ROUND_CHECKED,
         Reason.ROUNDS_NOT_CHECKED,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple, Protocol, runtime_checkable
 
+from confman_tui.checks.failed_requests import CHECK as FAILED_REQUESTS
 from confman_tui.checks.progress.progress_statements import CHECK as PROGRESS
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
@@ -33,6 +34,8 @@ def _is_overload_of_a_trial(parent: object, part: object, finding: Finding) -> b
         return False
     if not (part.is_trial or (isinstance(parent, RunSeries) and parent.capacity is not None)):
         return False
+    if finding.word == Reason.THRESHOLD_INCONCLUSIVE and any(threshold.unanswered for threshold in part.thresholds):
+        return True
     has_nothing_to_read_back = part.outcome.requests == part.outcome.failures
     return finding.exit_code in (EXIT_OK, *OVERLOAD_CODES) or (
         finding.exit_code == EXIT_INCONCLUSIVE and has_nothing_to_read_back
@@ -48,7 +51,8 @@ def _is_standstill_in_a_trial(parent: object, part: object, finding: Finding) ->
 def _is_fruitless_load_of_a_drill(parent: object, part: object, finding: Finding) -> bool:
     if not (isinstance(parent, DrillResult) and isinstance(part, ScenarioResult)):
         return False
-    return finding.exit_code == EXIT_NO_SUCCESS and all(found.check != LOCUSTFILE_CHECK for found in part.findings)
+    is_fruitless = finding.exit_code == EXIT_NO_SUCCESS and finding.check != FAILED_REQUESTS
+    return is_fruitless and all(found.check != LOCUSTFILE_CHECK for found in part.findings)
 
 
 def _is_stop_before_a_further_repeat(parent: object, part: object, finding: Finding) -> bool:

@@ -11,6 +11,7 @@ Invariants:
 
 - A threshold without a value never passes: it ends as unknown.
 - A lower bound can fail an upper limit. If it does not, the threshold is inconclusive (`bounds`).
+- A latency includes the requests that timed out or got no response, as lower bounds (`unanswered`).
 - Write downtime is measured only while something writes. Without writes, a limit on it is inconclusive.
 - A threshold that fails only because our load generator stood still, as after ^Z, is inconclusive and aborts nothing
   (`observed`).

@@ -66,10 +66,10 @@ class RequestStatistics(Protocol):
         """The throughput; None if no time was measured."""
 
     def mean(self) -> float | None:
-        """Return the mean latency of successful requests in µs; None if unknown."""
+        """Return the mean latency in µs; None if unknown."""
 
     def percentile(self, percent: float) -> float | None:
-        """Return a latency percentile of successful requests in µs; None if unknown."""
+        """Return a latency percentile in µs; None if unknown."""
 
 
 class _RequestTotals(NamedTuple):
@@ -96,7 +96,7 @@ def _selected_totals(outcome: RunOutcome, selection: Selection) -> list[_Request
 
 
 class _FinishedRunStatistics:
-    """The `RequestStatistics` of the selected requests of a whole run."""
+    """The `RequestStatistics` of the selected requests of a whole run, with the latencies of only its successes."""
 
     def __init__(self, result: ScenarioResult, selection: Selection) -> None:
         outcome = result.outcome
@@ -257,8 +257,6 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
     if threshold.aggregation == "rps":
         has_throughput = ok + failed > 0 or threshold.window_s is not None
         return requests.rps if has_throughput else None
-    if not ok:
-        return None
     return requests.mean() if threshold.as_percentile is None else requests.percentile(threshold.as_percentile)
 
 
@@ -326,19 +324,8 @@ def merge_worst_results(
             merged.append(result)
         else:
             worse = _worse_result(before, result)
-            merged.append(_with_doubts_of(worse, before, result))
+            merged.append(replace(worse, is_lower_bound=before.is_lower_bound or result.is_lower_bound))
     return tuple(merged)
-
-
-def _with_doubts_of(worse: ThresholdOutcome, *repeats: ThresholdOutcome) -> ThresholdOutcome:
-    """Return the worse result with the doubts of any repeat: that its value is only a lower bound, or that its latency
-    passed only because requests that timed out don't count."""
-    with_timeouts = max(filter(None, (repeat.with_timeouts for repeat in repeats)), default=None)
-    return replace(
-        worse,
-        is_lower_bound=any(repeat.is_lower_bound for repeat in repeats),
-        with_timeouts=with_timeouts if worse.state is ThresholdState.PASSED else None,
-    )
 
 
 def _worse_result(before: ThresholdOutcome, latest: ThresholdOutcome) -> ThresholdOutcome:

@@ -16,7 +16,7 @@ from confman_tui.cluster.downtime.write_stream import least_duration_s
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.election import Election
 from confman_tui.measurement.sample import SecondSample
-from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.bounds import check_value, threshold_result
 from confman_tui.results.thresholds.evaluation import (
@@ -33,6 +33,7 @@ from confman_tui.results.thresholds.metrics import (
 from confman_tui.results.thresholds.observed import ObservedSeconds, as_inconclusive
 from confman_tui.results.thresholds.request_window import WINDOW_TOLERANCE_S, RequestWindow
 from confman_tui.results.thresholds.text import format_threshold_value
+from confman_tui.results.thresholds.unanswered import check_latency, has_unanswered, unanswered_text, waits_at_end
 
 SETTLING_TIME_S = 2.0
 """Whole-run averages, percentiles and rates are only checked after this time, once all users have connected."""
@@ -48,34 +49,42 @@ class _WindowTally(msgspec.Struct):
     failed: int = 0
     first_failure_s: float = 0.0
     """The end of the first failed window, in seconds from the run's start."""
-    worst: float | None = None
-    """The value of the window that was furthest in the failing direction."""
+    worst: ThresholdOutcome | None = None
+    """The result of the window that was furthest in the failing direction."""
     inconclusive: ThresholdOutcome | None = None
-    """The result of the first window that failed only because the load stood still. Such windows are in no count."""
+    """The result of the first window that failed only because the load stood still, or that its unanswered requests
+    left open. Such windows are in no count."""
 
-    def add(self, threshold: Threshold, value: float | None, at_s: float) -> None:
+    def add(self, threshold: Threshold, checked: ThresholdOutcome, at_s: float) -> None:
         self.checked += 1
-        if value is None:
+        if checked.value is None:
             self.without_data += 1
             return
-        passes = threshold.passes(value)
-        if not passes:
+        if checked.failed:
             self.failed += 1
             if self.failed == 1:
                 self.first_failure_s = at_s
-        if self.worst is None:
-            self.worst = value
+        if self.worst is None or self.worst.value is None:
+            is_worst = True
         elif threshold.operator in ("<", "<="):
-            self.worst = max(self.worst, value)
+            is_worst = checked.value > self.worst.value
         elif threshold.operator in (">", ">="):
-            self.worst = min(self.worst, value)
-        elif not passes and self.failed == 1:  # == and != have no direction, so keep the first failure
-            self.worst = value
+            is_worst = checked.value < self.worst.value
+        else:  # == and != have no direction, so keep the first failure
+            is_worst = checked.failed and self.failed == 1
+        if is_worst:
+            self.worst = checked
 
-    @property
-    def failure_text(self) -> str:
+    def failure(self, now_text: str = "") -> ThresholdOutcome:
+        """Return the result of a threshold of which a window has failed. ``now_text`` is about the latest window."""
+        assert self.worst is not None
         windows = "window" if self.checked == 1 else "windows"
-        return f"in {self.failed} of {self.checked} {windows}, first after {self.first_failure_s:.0f} s"
+        reasons = [
+            unanswered_text(self.worst.unanswered) if self.worst.unanswered else "",
+            now_text,
+            f"in {self.failed} of {self.checked} {windows}, first after {self.first_failure_s:.0f} s",
+        ]
+        return replace(self.worst, why=", ".join(filter(None, reasons)))
 
 
 class _ThresholdTracker(msgspec.Struct):
@@ -87,21 +96,6 @@ class _ThresholdTracker(msgspec.Struct):
     aborted: ThresholdOutcome | None = None
     """The result at the moment when the threshold aborted the run."""
     has_failed: bool = False
-    with_timeouts: float | None = None
-    """The highest latency that would have failed if the requests that timed out counted."""
-
-    def check_timeouts(self, observed: ObservedSeconds) -> None:
-        """Set `with_timeouts` if a latency limit would fail with the requests that timed out.
-
-        Latencies cover only successes. If 98 writes take 1 ms and 2 time out after 2 s, ``write.p(99)<50ms`` passes,
-        but with a warning.
-        """
-        threshold = self.threshold
-        if self.requests is None or threshold.measured_in is not Unit.MICROSECONDS:
-            return
-        latency_us = observed.requests_of(self.requests).latency_with_timeouts(threshold.as_percentile)
-        if latency_us is not None and latency_us >= threshold.limit and not threshold.passes(latency_us):
-            self.with_timeouts = max(self.with_timeouts or 0.0, latency_us)
 
 
 class LiveThresholds:
@@ -184,12 +178,14 @@ class LiveThresholds:
         return None
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
-        for tracker in self._trackers:
-            if tracker.threshold.window_s is None:
-                tracker.check_timeouts(self._observed)
-            elif self._is_last_window_unchecked:
-                tracker.latest_result = self._check_window(tracker)
+        for (selection, _window_s), window in self._request_windows.items():
+            if waits := waits_at_end(result, selection):
+                window.add_unanswered(waits)
+                self._is_last_window_unchecked = True
         if self._is_last_window_unchecked:
+            for tracker in self._trackers:
+                if tracker.threshold.window_s is not None:
+                    tracker.latest_result = self._check_window(tracker)
             self.take_aborting_result()  # the run is over, but an abort also ends its repeats and its series
         self._is_last_window_unchecked = False
         finals = ((tracker.threshold, self._final_result(tracker, result)) for tracker in self._trackers)
@@ -206,18 +202,26 @@ class LiveThresholds:
         else:
             final = self._final_windowed_result(tracker)
         if threshold.window_s is None:
-            final = self._observed.recheck(threshold, final, tracker.requests, result.elections)
+            final = self._recheck(tracker, final, result.elections)
         # If the load stood still for the whole run, the lack of requests says nothing about the cluster.
         if final.failed and not result.outcome.requests and result.was_load_unobserved:
             final = as_inconclusive(final)
         if tracker.aborted is None:
-            return (
-                replace(final, with_timeouts=tracker.with_timeouts) if final.state is ThresholdState.PASSED else final
-            )
+            return final
         if final.state is ThresholdState.FAILED:
             return replace(final, aborted=True)
         # A threshold that ended the run stays failed, whatever the last requests do to its value.
         return tracker.aborted
+
+    def _recheck(
+        self, tracker: _ThresholdTracker, checked: ThresholdOutcome, elections: Sequence[Election] = ()
+    ) -> ThresholdOutcome:
+        """Return the result ``checked`` with what unanswered requests and a standstill of the load make of it."""
+        threshold = tracker.threshold
+        requests = tracker.requests
+        if requests is not None and has_unanswered(threshold, requests):
+            checked = check_latency(threshold, requests)
+        return self._observed.recheck(threshold, checked, requests, elections)
 
     def _check_window(self, tracker: _ThresholdTracker) -> ThresholdOutcome:
         threshold = tracker.threshold
@@ -225,29 +229,24 @@ class LiveThresholds:
         assert window is not None
         if not window.filled:
             return threshold_result(threshold, ThresholdState.PENDING)
-        checked = self._observed.recheck(
-            threshold, check_value(threshold, threshold_value(threshold, window)), window, ()
-        )
+        checked = self._recheck(tracker, check_value(threshold, threshold_value(threshold, window)))
         if checked.state is ThresholdState.INCONCLUSIVE:
             tracker.windows.inconclusive = tracker.windows.inconclusive or checked
             return tracker.latest_result if tracker.windows.failed else checked
-        value = checked.value
-        tracker.windows.add(threshold, value, self._seconds)
-        tracker.check_timeouts(self._observed)
+        tracker.windows.add(threshold, checked, self._seconds)
+        if checked.value is None:
+            pending = threshold_result(threshold, ThresholdState.PENDING)
+            return tracker.windows.failure() if tracker.windows.failed else pending
         if tracker.windows.failed:
-            why = tracker.windows.failure_text
-            if value is not None:
-                why = f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, {why}"
-            return threshold_result(threshold, ThresholdState.FAILED, tracker.windows.worst, why)
-        if value is None:
-            return threshold_result(threshold, ThresholdState.PENDING)
-        return check_value(threshold, value)
+            value_text = format_threshold_value(checked.value, threshold.measured_in, threshold.limit)
+            return tracker.windows.failure(f"now {value_text}")
+        return checked
 
     def _final_windowed_result(self, tracker: _ThresholdTracker) -> ThresholdOutcome:
         threshold = tracker.threshold
         windows = tracker.windows
         if windows.failed:
-            return threshold_result(threshold, ThresholdState.FAILED, windows.worst, windows.failure_text)
+            return windows.failure()
         if windows.inconclusive is not None and not windows.without_data:
             return windows.inconclusive
         if not windows.checked:
@@ -255,7 +254,8 @@ class LiveThresholds:
         if windows.without_data:
             why = f"nothing to check in {windows.without_data} of {windows.checked} windows"
             return check_value(threshold, None, why)
-        return check_value(threshold, windows.worst)
+        assert windows.worst is not None
+        return windows.worst
 
     def _check_whole_run(
         self, tracker: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
@@ -274,7 +274,7 @@ class LiveThresholds:
             return tracker.latest_result
         if value is None or not self._is_result_meaningful_yet(threshold, value):
             return threshold_result(threshold, ThresholdState.PENDING, value)
-        return self._observed.recheck(threshold, check_value(threshold, value), tracker.requests, elections)
+        return self._recheck(tracker, check_value(threshold, value), elections)
 
     def _is_result_meaningful_yet(self, threshold: Threshold, value: float) -> bool:
         """Return whether a whole-run threshold can pass or fail on its value so far; if not, it stays pending.

@@ -117,7 +117,8 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         failure_texts = [
             f"{parse(threshold.expression).aggregate_name} {current_value_text(threshold)}"
             for threshold in result.thresholds
-            if threshold.failed
+            # A rate is not sustained either if so many requests time out that the latency is unknown.
+            if threshold.failed or threshold.unanswered
         ]
         if not failure_texts and not piled_up:
             if any(threshold.state is ThresholdState.INCONCLUSIVE for threshold in result.thresholds):
@@ -149,8 +150,9 @@ class CapacityObjective(msgspec.Struct, frozen=True):
             threshold.unit is Unit.MICROSECONDS
             and threshold.value is not None
             and threshold.value - lag_us < threshold.limit
+            and not threshold.unanswered
             for threshold in result.thresholds
-            if threshold.failed
+            if threshold.failed or threshold.unanswered
         )
 
 

@@ -137,4 +137,4 @@ def _with_observed_value(threshold: Threshold, checked: ThresholdOutcome, value:
 
 
 def as_inconclusive(checked: ThresholdOutcome) -> ThresholdOutcome:
-    return replace(checked, state=ThresholdState.INCONCLUSIVE, why=LOAD_STOOD_STILL, is_lower_bound=False)
+    return replace(checked, state=ThresholdState.INCONCLUSIVE, why=LOAD_STOOD_STILL, is_lower_bound=False, unanswered=0)

@@ -48,7 +48,7 @@ class RequestWindow:
     """Request statistics of the last ``window_s`` seconds, or of the whole run if None; shared between thresholds.
 
     A window has the requests that ended in it. Those that end after the load join the last window's latencies and
-    failures, and leave its throughput as it is."""
+    failures, and leave its throughput as it is. Its latencies include those of the `unanswered` requests."""
 
     def __init__(self, selection: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
         thresholds = tuple(thresholds)
@@ -58,6 +58,8 @@ class RequestWindow:
         self.disturbed_samples = 0
         self.filled = window_s is None
         """Whether the samples span the whole window."""
+        self.unanswered = Counter[int]()
+        """The requests that timed out or got no response, by how many µs they waited."""
         self._selection = selection
         self._window_s = window_s
         self._wanted_percentiles = sorted(
@@ -71,7 +73,6 @@ class RequestWindow:
         self._disturbed_s = 0.0
         self._cut_off = 0
         self._in_flight = 0
-        self._timeouts = Counter[int]()
         self._latency_count = 0
         """May be less than `ok`: a locustfile may report requests without a latency."""
         self._latency_sum_us = 0
@@ -112,6 +113,11 @@ class RequestWindow:
                 self._slide_to(sample.load_start + sample.load_s, self._window_s)
         self._percentiles = self._compute_percentiles()
 
+    def add_unanswered(self, waits: Mapping[int, int]) -> None:
+        """Add the requests that were still waiting when the run ended, by how many µs they had waited."""
+        self.unanswered.update(waits)
+        self._percentiles = self._compute_percentiles()
+
     def _selected(self, sample: SecondSample) -> OperationSample:
         if isinstance(self._selection, NamedRequests):
             return OperationSample.merged(self._selection.matching_rows(sample.named))
@@ -125,10 +131,20 @@ class RequestWindow:
         self.filled = self.seconds >= window_s - WINDOW_TOLERANCE_S
 
     def _compute_percentiles(self) -> dict[float, int]:
-        if not (self._latency_count and self._wanted_percentiles):
+        if not (self._wanted_percentiles and (self._latency_count or self.unanswered)):
             return {}
-        counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
-        return dict(zip(self._wanted_percentiles, counts.nearest_ranks(self._wanted_percentiles), strict=False))
+        found = self._percentiles_with(self.unanswered, self._wanted_percentiles)
+        return dict(zip(self._wanted_percentiles, found, strict=True))
+
+    def _percentiles_with(self, waits: Mapping[int, int], percents: Sequence[float]) -> list[int]:
+        if self._window_s is None:
+            counts = LatencyCounts.merged(self._whole_run_latencies) if waits else self._whole_run_latencies
+            counts.add(waits)
+            return counts.nearest_ranks(percents)
+        self._window_latencies.add(waits)
+        found = self._window_latencies.nearest_ranks(percents)
+        self._window_latencies.add(waits, -1)
+        return found
 
     def _accumulate(self, second: _Second, sign: int) -> None:
         """Add a second to the statistics if ``sign`` is 1, or remove it if ``sign`` is -1."""
@@ -139,7 +155,7 @@ class RequestWindow:
             self.disturbed_samples += sign
             self._disturbed_s += sign * second.disturbed_s
             self._cut_off += sign * second.cut_off
-        self._timeouts += Counter({waited_us: sign * count for waited_us, count in part.timeouts.items()})
+        self.unanswered += Counter({waited_us: sign * count for waited_us, count in part.timeouts.items()})
         self.ok += sign * part.ok
         self.failed += sign * part.failed
         if self._needs_mean or self._wanted_percentiles:
@@ -154,29 +170,19 @@ class RequestWindow:
 
     def mean(self) -> float | None:
         """Return the mean latency in µs; None without latencies."""
-        return self._latency_sum_us / self._latency_count if self._latency_count else None
+        return self.latency_with(self.unanswered, None) if self._latency_count or self.unanswered else None
 
     def percentile(self, percent: float) -> float | None:
-        """Return a latency percentile in µs; None without successes, or if no threshold uses this percentile."""
+        """Return a latency percentile in µs; None without latencies, or if no threshold uses this percentile."""
         return self._percentiles.get(percent)
 
-    def latency_with_timeouts(self, percent: float | None) -> float | None:
-        """Return a percentile in µs, or with None the mean, as if the requests that timed out had succeeded at that
-        moment. Return None if none timed out."""
-        timeouts = self._timeouts
-        if not timeouts:
-            return None
-        if percent is None:
-            waited_us = sum(latency_us * count for latency_us, count in timeouts.items())
-            return (self._latency_sum_us + waited_us) / (self._latency_count + timeouts.total())
-        if self._window_s is None:
-            counts = LatencyCounts.merged(self._whole_run_latencies)
-            counts.add(timeouts)
-            return counts.nearest_ranks([percent])[0]
-        self._window_latencies.add(timeouts)
-        (latency_us,) = self._window_latencies.nearest_ranks([percent])
-        self._window_latencies.add(timeouts, -1)
-        return latency_us
+    def latency_with(self, waits: Mapping[int, int], percent: float | None) -> float:
+        """Return a percentile in µs, or with None the mean, of the successes and of further requests, which ``waits``
+        counts by their µs."""
+        if percent is not None:
+            return self._percentiles_with(waits, [percent])[0]
+        waited_us = sum(map(mul, waits.keys(), waits.values()))
+        return (self._latency_sum_us + waited_us) / (self._latency_count + sum(waits.values()))
 
 
 class _SlidingLatencyCounts:

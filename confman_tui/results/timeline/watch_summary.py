@@ -188,6 +188,11 @@ class WatchSummary:
         self.longest_leaderless_s = max(self.longest_leaderless_s, seconds)
 
     @property
+    def has_open_election(self) -> bool:
+        """Whether the leader is lost by a member's own word, and has no successor yet."""
+        return self.leader_ever_seen and self._is_leaderless
+
+    @property
     def election_counts(self) -> Mapping[ElectionCause, int]:
         counts = Counter(self.causes.values())
         return {cause: counts[cause] for cause in ElectionCause}
@@ -201,6 +206,15 @@ class WatchSummary:
         if since is None or not self._is_leaderless:
             return 0.0
         return self.unobserved.observed_s(since, now)
+
+    def seconds_without_sight_of_leader(self, now: float) -> float:
+        """Return the time since a leader was last seen, including that in which no member responded, but not that in
+        which we did not poll."""
+        since = self._leaderless_since
+        if since is None:
+            return 0.0
+        gaps = self.unobserved.between(since, now)
+        return now - since - sum(gap.seconds for gap in gaps if gap.cause is Blindness.NOT_POLLED)
 
     def unobserved_s(self, now: float) -> float:
         return sum(gap.seconds for gap in self.unobserved.of_cluster(end=now))

@@ -77,7 +77,7 @@ class Dataset:
         self._clock = clock
         self._key_space: KeySpace | None = None
         self.claim = TierClaim(client, monitor, emit, clock, last_absent_at)
-        self.quota = StorageQuota(client, monitor, self.notice)
+        self.quota = StorageQuota(client, monitor, self.notice, settings)
         self.permanent_space = PermanentSpace(client.system.facts, self.notice, matters=is_users_cluster)
         self.registry_files: tuple[str, ...] = ()
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
@@ -174,7 +174,7 @@ class Dataset:
         """Write and list the tier's keys; a stop leaves the tier unseeded. Raises UsageError if they would not fit."""
         await self.claim.require_not_taken()
         size = payload_bytes or self.default_value_bytes
-        (await self.quota.fetch()).check("seeding", self.tier.key_count, size)
+        await self.quota.check_seeding("seeding", self.tier.key_count, size)
         await check_value_size(self._client, self._leader(), size)
         self.dirty = True
         self.permanent_space.add_seeded(self.tier.key_count, {size: 1.0})
@@ -201,7 +201,7 @@ class Dataset:
     async def reset(self, stop: asyncio.Event | None = None) -> None:
         """Restore the state after `seed`, or after `seed_extra_keys`, by removing what scenarios have written."""
         stop = stop or self._stop
-        (await self.quota.fetch()).check("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
+        await self.quota.check_seeding("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
         await self._prepare_removal()
         self.run_writes.clear()
         try:
@@ -236,7 +236,7 @@ class Dataset:
 
     async def seed_extra_keys(self, count: int) -> None:
         """Write ``count`` additional keys, which are then read like the seeded ones; fewer after a stop."""
-        (await self.quota.fetch()).check("seeding", count, self.seeded_value_bytes)
+        await self.quota.check_seeding("seeding", count, self.seeded_value_bytes)
         self._keys_before_fill = self._keys_before_fill or self.keys
         self.permanent_space.add_seeded(count, {self.seeded_value_bytes: 1.0})
         progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
@@ -261,7 +261,7 @@ class Dataset:
 
     async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
         """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""
-        (await self.quota.fetch()).check("seeding", workload.seeded_key_count, workload.mean_value_bytes(payload_bytes))
+        await self.quota.check_seeding("seeding", workload.seeded_key_count, workload.mean_value_bytes(payload_bytes))
         listed = min(workload.list_size, workload.keys) if OperationKind.LIST in workload.mix else 0
         keys = KeySpace(workload_namespaces(self.tier.name), secrets.token_hex(3), workload.keys, listed)
         self._key_space = keys

@@ -105,6 +105,7 @@ class IncidentTracker(ChangeListener):
             facts.longest_election_timeout_s,
             transfers=facts.transfers_leadership,
             resigns=facts.is_plugin,
+            usual_election_s=facts.usual_election_s,
         )
         self._records = ElectionRecords(
             ElectionSources(facts.title, facts.longest_election_timeout_s, election_timeout_ms)
@@ -222,6 +223,7 @@ class IncidentTracker(ChangeListener):
     def on_conclusion(self) -> None:
         if self.restarts.is_undecided:
             self._report_elections(self._election_meter.tick(self._clock()))
+        self._report_elections(self._election_meter.conclude(self._clock()))
 
     def update_election_events(self) -> None:
         """Report all that is known of the recent elections and downtime, because a result is about to be built."""

@@ -186,7 +186,9 @@ class ActivityRunner:
         self._session.emit(DeferredRunDropped(self._take_queued().names, self._session.clock(), why))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
-        """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
+        """Accept this amount of data, and restart the activity that needed the confirmation."""
+        if volume.quota_share:
+            self._session.cluster.dataset.quota.confirm()
         self._session.confirmed_bytes = max(self._session.confirmed_bytes, volume.total_bytes)
         self.begin(self._latest_activity)
 

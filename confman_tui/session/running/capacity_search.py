@@ -41,7 +41,7 @@ from confman_tui.workloads.data.space import stored_bytes
 START_RATE = 100
 """The first trial's default rate, in requests per second."""
 MAX_FREE_QUOTA_SHARE = 0.5
-"""The search may fill at most this share of the cluster's storage quota that was free when the search began."""
+"""The search may fill at most this share of the storage quota that a run could use when the search began."""
 MIN_WARMUP_S = 1.0
 """The shortest warm-up of a trial, during which connections are opened."""
 MIN_SUSTAINABLE_LATENCY_S = 0.25
@@ -100,8 +100,10 @@ class _CapacitySearch:
         await count_commits_and_seed(session)
         await reseed_if_payload_changed(session, self._scenario.workload)
         if not session.stopping():
-            space = await session.cluster.dataset.quota.fetch()
-            self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (space.free_bytes or 0)
+            quota = session.cluster.dataset.quota
+            space = await quota.fetch()
+            if space.free_bytes is not None:
+                self._quota_left_to_others_bytes = space.free_bytes - MAX_FREE_QUOTA_SHARE * quota.allowed_bytes(space)
             self._idle_latency_s = median(await self._measure_single_latencies())
 
     async def run(self, repeat_number: int) -> bool:

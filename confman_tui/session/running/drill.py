@@ -116,7 +116,8 @@ async def _plan_drill(session: Session, permit: DrillPermit | None) -> DrillPlan
     """Plan the drill before the first write. Raises UsageError or ClusterError if it is impossible or unsafe."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
     plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s, permit=permit)
-    plan = replace(plan, power_cut=settings.fault == POWER_CUT).allowing_elections_of(settings.election_wait_s)
+    plan = replace(plan, power_cut=settings.fault == POWER_CUT, usual_election_s=monitor.facts.usual_election_s)
+    plan = plan.allowing_elections_of(settings.election_wait_s)
     if permit is None and (why := injector.fault_methods.why_drill_unsupported(settings.fault)):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):

@@ -279,7 +279,9 @@ class _RoundRunner:
                     host.current_election() is None
                     and (self._writes.last_processed_ack or 0.0) > down_since + ROLLING_RESTART_DOWN_S
                 )
-            return election_has("first_write_s") or self._have_writes_resumed_unobserved(cycle)
+            if election_has("first_write_s") or self._have_writes_resumed_unobserved(cycle):
+                return True
+            return self._do_writes_succeed_without_leader(cycle)
 
         # The leader may be kept, which is not a failure.
         if plan.kind.is_partial and not await self._wait_for(
@@ -294,6 +296,15 @@ class _RoundRunner:
             return True
         # Writes have stopped again. An undo might end this downtime, which would then look shorter than it is.
         return await self._wait_for_writes(cycle, lambda: host.ongoing_downtime is None)
+
+    def _do_writes_succeed_without_leader(self, cycle: FaultCycle) -> bool:
+        """Return whether writes went on for longer than an election takes, although no new leader was seen."""
+        election = self._host.current_election()
+        if election is None or election.new_leader is not None or self._host.ongoing_downtime is not None:
+            return False
+        resumed_at = max((window.end or 0.0 for window in self._writes.windows), default=0.0)
+        since = max(cycle.observed_fault.at, resumed_at)
+        return (self._writes.last_processed_ack or 0.0) > since + self._plan.usual_election_s
 
     def _have_writes_resumed_unobserved(self, cycle: FaultCycle) -> bool:
         """Return whether this program's own stall has hidden when writes were possible again."""

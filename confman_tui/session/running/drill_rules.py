@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
+from math import inf
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.cluster.downtime.measured import MeasuredDowntime
@@ -68,6 +69,8 @@ class DrillPlan:
     """Whether each round hits all nodes, and restarts them as soon as they are seen to be down."""
     election_wait_s: float = 0.0
     """A ``--wait`` that the user has set."""
+    usual_election_s: float = inf
+    """How long a round waits for a new leader while writes succeed without one."""
     permit: DrillPermit | None = None
     """What the user has confirmed in the dashboard, in place of ``--allow-faults``."""
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from confman_tui.checks.alarms import alarms_finding
+from confman_tui.checks.coming_outages import coming_outage_findings
 from confman_tui.checks.end_state import (
     absences_finding,
     as_of_run_end,
     end_state_finding,
     member_problems,
 )
-from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
+from confman_tui.checks.failed_requests import AFTERMATH_S
 from confman_tui.checks.observed import ProcessGaps, unobserved_finding
 from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
@@ -22,6 +23,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.timeline.long_outages import long_outage_finding
 from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.running.failure_rule import finding_on_failed_requests
 from confman_tui.session.running.resumption import with_end_of_last_outage
 from confman_tui.session.saving.run_result import recoveries_of
 from confman_tui.session.saving.scenario_run import ScenarioRun
@@ -54,10 +56,12 @@ def findings_on_cluster(run: ScenarioRun, history: RunHistory, members: list[Sta
     of_load = (
         _observation_finding(run.cluster, run, history),
         _long_outage_finding(run, history.ended, run.cluster.monitor.facts.usual_election_s),
-        failed_requests_finding(run.unexplained_failures(), run.outcome.requests),
+        finding_on_failed_requests(run, run.outcome),
         restarts_finding(run.timeline.watched.restarts),
     )
     findings.extend(filter(None, of_load))
+    monitor = run.cluster.monitor
+    findings += coming_outage_findings(monitor.health.tracker.assess(monitor.view).findings)
     return findings
 
 

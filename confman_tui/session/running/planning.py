@@ -51,6 +51,8 @@ class SeriesStep:
     """The runs of the whole series, without their repeats; None in a capacity search."""
     search: Settings | None = None
     """For a trial: the settings of the command that repeats its whole search."""
+    may_overload: bool = False
+    """Whether the step is there to find the cluster's limit, so that its failed requests don't fail it."""
 
 
 def effective_settings(session: Session) -> Settings:
@@ -160,6 +162,15 @@ def planned_writes(plan: RunPlan) -> float:
     if plan.count is not None and plan.duration_s is None:
         return plan.write_share * plan.count
     return max_writes(replace(plan, warmup_s=0.0, duration_s=MAX_STOP_DELAY_S), MAX_STOP_DELAY_S)
+
+
+def has_known_writes(plan: RunPlan) -> bool:
+    """Return whether `planned_writes` is all that the run can write."""
+    if plan.workload.locustfile:
+        return False
+    if plan.duration_s is None:
+        return plan.count is not None
+    return bool(_paced_rate(plan))
 
 
 def max_writes(plan: RunPlan, open_ended_s: float) -> float:

@@ -17,7 +17,7 @@ from confman_tui.session.cluster_access.token_expiry import expiry_warning
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import check_gateway_streams, planned_watchers_and_leases
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
-from confman_tui.session.running.planning import max_writes, planned_writes
+from confman_tui.session.running.planning import has_known_writes, max_writes, planned_writes
 from confman_tui.session.running.runs import schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
 from confman_tui.session.running.seeding import require_consistent_members
@@ -80,7 +80,7 @@ async def preflight(
     warnings[_shared_restart_warning(cluster.incidents.injector, schedules)] = None
     if not settings.read_only:
         writing = [plan for plan in plans if not plan.workload.read_only]
-        await _check_quota(session, writing)
+        await _check_quota(session, writing, is_search=heaviest is not None)
         sizes = {
             (max(plan.workload.size_weights(plan.payload_bytes)), OperationKind.CAS in plan.workload.mix)
             for plan in plans
@@ -193,14 +193,21 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
         raise UsageError(f"--faults: '{first}': {why}; to lose the quorum on purpose, use the target {MAJORITY}")
 
 
-async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
-    """Check that all runs fit into the quota together, because deleting keys frees no space."""
+async def _check_quota(session: Session, plans: Sequence[RunPlan], *, is_search: bool) -> None:
+    """Check that all runs fit into the quota together, because deleting keys frees no space. A search needs the room
+    for its first trials, since one that is stopped says nothing."""
     dataset = session.cluster.dataset
-    space = await dataset.quota.fetch()
+    quota = dataset.quota
+    space = await quota.fetch()
     seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.key_count, dataset.default_value_bytes)
-    space.check_bytes("seeding", seeding)
+    quota.check(space, "seeding", seeding)
     runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_key_count, plan.value_bytes) for plan in plans)
-    space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in plans)), seeding + runs)
+    name = ", ".join(dict.fromkeys(plan.scenario for plan in plans))
+    if is_search:
+        quota.check(space, name, seeding + runs)
+    else:
+        is_bounded = all(map(has_known_writes, plans))
+        quota.check_load(space, name, seeding + runs, is_bounded=is_bounded, can_ask=session.interactive)
 
 
 def _permanent_bytes_of_writes(session: Session, plan: RunPlan) -> int:

@@ -33,7 +33,8 @@ def with_repeat_command(session: Session, run: ScenarioRun, result: ScenarioResu
     needs = list(needs_of_command(settings, command))
     if session.cluster.local_cluster is not None and session.cluster.local_cluster.issued_api_key:
         needs = [need for need in needs if need is not RepeatNeed.API_KEY]  # the new nodes will issue one too
-    if session.confirmed_bytes and not settings.yes and RepeatNeed.YES not in needs:
+    was_confirmed = session.confirmed_bytes or session.cluster.dataset.quota.is_confirmed
+    if was_confirmed and not settings.yes and RepeatNeed.YES not in needs:
         needs.append(RepeatNeed.YES)
     if faults_by_key and with_key_faults is None:
         needs.append(RepeatNeed.FAULTS_BY_KEY)

@@ -31,7 +31,13 @@ from confman_tui.session.running.locustfiles import (
     reject_unsupported_locustfile_options,
     with_locustfile_loaded,
 )
-from confman_tui.session.running.planning import SeriesStep, effective_settings, plan_for, planned_writes
+from confman_tui.session.running.planning import (
+    SeriesStep,
+    effective_settings,
+    has_known_writes,
+    plan_for,
+    planned_writes,
+)
 from confman_tui.session.running.progress_check.monitor import ProgressMonitor, checking_progress
 from confman_tui.session.running.read_back.canaries import write_canaries
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys
@@ -45,7 +51,7 @@ from confman_tui.settings.request_count import conflict_with_faults
 from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target, shown_run_name
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.previous_suite import PreviousSuite
-from confman_tui.workloads.data.space import QuotaSpace
+from confman_tui.workloads.data.space import QuotaSpace, stored_bytes
 
 NORMAL_POLLING_TIMEOUT_S = 5.0
 """How long a run waits for health polls to return to their normal rate. Seeding a slow cluster can trigger fast
@@ -181,8 +187,11 @@ async def new_run(
     plan = await with_warmup_keys_seeded(session, plan)
     await cluster.generator_monitor.prepare_run()
     entries_before = await cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin
-    space = await cluster.dataset.quota.fetch() if plan.write_share else QuotaSpace()
-    space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
+    quota = cluster.dataset.quota
+    space = await quota.fetch() if plan.write_share else QuotaSpace()
+    size = stored_bytes(planned_writes(plan), plan.value_bytes)
+    # The dashboard has asked before the first of its runs.
+    quota.check_load(space, plan.scenario, size, is_bounded=has_known_writes(plan), can_ask=False)
     thresholds = thresholds_for_run(
         configured_thresholds(session.settings),
         plan.scenario,
@@ -206,6 +215,7 @@ async def new_run(
         schedule=schedule,
         free_quota=space,
         search=None if step is None else step.search,
+        may_overload=step is not None and step.may_overload,
     )
 
 

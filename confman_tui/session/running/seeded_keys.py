@@ -32,10 +32,9 @@ def value_check_mode(session: Session, workload: Workload) -> str:
 
 
 async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHistory) -> list[Operation]:
-    """Return a `Kind.SEED` for each key to read back; none unless the cluster was disturbed since seeding."""
-    cluster = session.cluster
-    dataset = cluster.dataset
-    if not (controls_keys(session.settings, run.plan.workload) and _was_disturbed(cluster, dataset.seeded_at)):
+    """Return a `Kind.SEED` for each key to read back; none unless the run knows every write to them."""
+    dataset = session.cluster.dataset
+    if not controls_keys(session.settings, run.plan.workload):
         return []
     verify = session.settings.verify
     limit = min(verify.sample, MAX_KEYS) if verify.mode == "sample" else MAX_KEYS

@@ -236,6 +236,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
             prepare=partial(reset_to_seeded, session) if starts_fresh else None,
             kind=kind,
             planned_steps=len(step_values),
+            may_overload=number > 1 and kind in (SeriesKind.USERS, SeriesKind.RATE),
         )
         if kind is SeriesKind.USERS:
             step = replace(step, users=value)
@@ -273,8 +274,7 @@ async def run_sweep(session: Session) -> None:
     dataset = session.cluster.dataset
     sizes = session.settings.entries
     present_keys = await session.cluster.count_keys() or 0
-    free_quota = await dataset.quota.fetch()
-    free_quota.check("the sweep", sizes[-1] - present_keys, dataset.default_value_bytes)
+    await dataset.quota.check_seeding("the sweep", sizes[-1] - present_keys, dataset.default_value_bytes)
     plans_of_one_step = [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS]
     extra_keys = max(0, sizes[-1] - dataset.tier.key_count)
     await preflight(session, plans_of_one_step * len(sizes), scheduled=False, extra_keys=extra_keys)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from confman_tui.checks.failed_requests import FailedRequests
-from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.measurement.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.measurement.failure_rows import texts_of_cause
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.standstills import StandstillEffect
+
+_OUR_CAUSES = NOT_THE_CLUSTERS_CAUSES | LOCAL_CAUSES
 
 
 class RunFailures:
@@ -53,4 +55,11 @@ class RunFailures:
         texts = {text: number for text, number in sample.error_texts.items() if text not in other_texts}
         # a locustfile's requests are seen only when they end
         age_s = self._plan.request_timeout_s if self._plan.workload.locustfile else self._oldest_in_flight_s
-        self.of_cluster.append(FailedRequests(sample.start - age_s, sample.end, count, texts))
+        by_kind = {}
+        by_node_and_kind = {}
+        for kind, part in sample.operations.items():
+            by_kind[kind] = sum(number for cause, number in part.failed_by_cause.items() if cause not in _OUR_CAUSES)
+            by_node_and_kind |= {(node, kind): number for node, number in part.failed_by_node.items()}
+        self.of_cluster.append(
+            FailedRequests(sample.start - age_s, sample.end, count, texts, by_kind, by_node_and_kind)
+        )

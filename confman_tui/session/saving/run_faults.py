@@ -54,17 +54,21 @@ class RunFaults:
     def note_end_of_run(self) -> None:
         self.has_ended_the_run = True
 
+    @property
+    def effective_cycles(self) -> list[FaultCycle]:
+        """The faults that may have affected the run, including those from before it."""
+        return [cycle for cycle in (*self._inherited_cycles, *self.cycles) if not cycle.no_effect_reason]
+
     def periods(self) -> list[tuple[float, float]]:
         """Return (request, recovery) of each fault that may have affected the run; infinite without a recovery."""
-        cycles = (*self._inherited_cycles, *self.cycles)
-        return [(cycle.fault.at, cycle.recovered_at or inf) for cycle in cycles if not cycle.no_effect_reason]
+        return [(cycle.fault.at, cycle.recovered_at or inf) for cycle in self.effective_cycles]
 
     def periods_affecting(self, node: str) -> list[tuple[float, float]]:
         """Return those `periods` that explain why this node does not serve: of its own faults, and of any on links."""
         return [
             (cycle.fault.at, cycle.recovered_at or inf)
-            for cycle in (*self._inherited_cycles, *self.cycles)
-            if not cycle.no_effect_reason and (node in cycle.fault.nodes or cycle.fault.kind.affects_links)
+            for cycle in self.effective_cycles
+            if node in cycle.fault.nodes or cycle.fault.kind.affects_links
         ]
 
     def relapses_among(
@@ -77,8 +81,7 @@ class RunFaults:
 
     def took_all_nodes_by(self, at: float) -> bool:
         """Return whether every endpoint had an injected fault at this time."""
-        cycles = [one for one in (*self._inherited_cycles, *self.cycles) if not one.no_effect_reason]
-        faulted = {one.node for one in cycles if one.fault.at <= at <= (one.recovered_at or inf)}
+        faulted = {one.node for one in self.effective_cycles if one.fault.at <= at <= (one.recovered_at or inf)}
         return all(node.node in faulted for node in self._injector.log.view.present)
 
     def left_down_before(self) -> list[Statement]:

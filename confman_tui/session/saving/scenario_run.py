@@ -11,8 +11,9 @@ import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from math import inf
 
-from confman_tui.checks.failed_requests import FailedRequests, election_periods, unexplained_failures
+from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.clients.shown_names import NodeNames
@@ -21,7 +22,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import Reason
-from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.event_loop import start_task, threadsafe
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
@@ -53,7 +54,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
-from confman_tui.session.saving.quota_guard import QuotaGuard
+from confman_tui.session.saving.quota_guard import CHECK_INTERVAL_S, QuotaGuard
 from confman_tui.session.saving.result_saver import ResultSaver
 from confman_tui.session.saving.run_activity import RunActivity
 from confman_tui.session.saving.run_failures import RunFailures
@@ -71,7 +72,7 @@ from confman_tui.settings.faults.schedule import Schedule
 from confman_tui.storage.files.timeline_csv import election_mark
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter
-from confman_tui.workloads.data.space import QuotaSpace
+from confman_tui.workloads.data.space import UNCONFIRMED_SHARE, QuotaSpace
 
 _SECONDS_WITH_RESETS_FOR_WARNING = 3
 
@@ -111,6 +112,7 @@ class ScenarioRun:
         schedule: Schedule = (),
         free_quota: QuotaSpace | None = None,
         search: Settings | None = None,
+        may_overload: bool = False,
     ) -> None:
         """``entries_before`` is the cluster's key count and ``free_quota`` its free storage quota, both before the run.
         ``stem`` is given only for a step of a series. A trial has the settings of its capacity ``search``."""
@@ -123,6 +125,8 @@ class ScenarioRun:
         self.search = search
         self.is_trial = search is not None
         """Whether the run is a step of a capacity search. ``--as-trial`` is unrelated to this."""
+        self.may_overload = may_overload
+        """See `SeriesStep.may_overload`."""
         self.is_series_step = bool(stem)
         self.name = plan.scenario if self.is_series_step else name_of_run(plan)
         self.stem = stem or self.name
@@ -157,7 +161,8 @@ class ScenarioRun:
         self.threshold_monitor = ThresholdMonitor(
             thresholds, plan.scenario, engine, cluster.monitor, emit, clock, is_trial=self.is_trial
         )
-        self._quota_guard = QuotaGuard(free_quota or QuotaSpace(), plan.value_bytes)
+        free_quota = free_quota or QuotaSpace()
+        self._quota_guard = QuotaGuard(free_quota, cluster.dataset.quota.allowed_bytes(free_quota), plan.value_bytes)
 
         # its files
         write_errors = WriteErrors(report_finding)
@@ -248,7 +253,8 @@ class ScenarioRun:
         if disturbance is None:
             self.trend.add(sample)
         self.snapshots.add_second(sample)
-        self._stop_before_quota_is_full(sample)
+        if not self._quota_guard.add_second(sample.writes_ok):
+            self._stop_for_quota()
         self.failures.record(sample, disturbance)
         self._record_progress(sample)
         self._warn_of_connection_limit()
@@ -268,18 +274,33 @@ class ScenarioRun:
         for kind, counts in sample.operations.items():
             self.progress.operations.record_second(kind, sample.start, counts.ok, counts.failed)
 
-    def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
-        writes_fit = self._quota_guard.add_second(sample.writes_ok, self.cluster.dataset.quota.estimate)
-        if writes_fit or self.quota_stop_reason or self.outcome is not None:
+    async def _guard_quota(self) -> None:
+        """Stop the run before the database grows beyond what is allowed."""
+        while self._quota_guard.has_limit:
+            await asyncio.sleep(CHECK_INTERVAL_S)
+            now = self.clock()
+            self.record_load_start()
+            ends_at = (self.faults.began or now) + self.plan.warmup_s + (self.plan.duration_s or inf)
+            # The last writes show in the size only a moment after the run's end.
+            seconds_left = max(0.0, ends_at - now) + 2 * self.settings.poll_s
+            if not self._quota_guard.add_reading(now, self.cluster.dataset.quota.estimate, seconds_left):
+                self._stop_for_quota()
+
+    def _stop_for_quota(self) -> None:
+        if self.quota_stop_reason or self.outcome is not None:
             return
+        quota = self.cluster.dataset.quota
+        quota.has_stopped_a_run = True
         self.quota_stop_reason = "its writes were about to use up the cluster's quota"
+        if not quota.is_confirmed:
+            limit = f"{100 * UNCONFIRMED_SHARE:.0f} % of the cluster's quota"
+            self.quota_stop_reason = f"its writes were about to leave the database above {limit}"
         self._notify(Level.WARNING, f"{self.name} is stopped: {self.quota_stop_reason}")
         self._engine.stop_run()
 
-    def unexplained_failures(self) -> list[FailedRequests]:
-        """Return the requests that failed outside any fault or election, second by second, without the warm-up."""
-        elections = election_periods(self.timeline.elections, self._open_election_origin)
-        return unexplained_failures(self.failures.of_cluster, [*self.faults.periods(), *elections])
+    def election_periods(self) -> list[Period]:
+        """Return the period of each of the run's elections, including one that is still open."""
+        return election_periods(self.timeline.elections, self._open_election_origin)
 
     def _warn_of_connection_limit(self) -> None:
         """Warn of repeated resets: a node that dies resets connections once, but one at its limit keeps doing so."""
@@ -315,10 +336,12 @@ class ScenarioRun:
         self.cluster.node_reader.request_reading()
         overhead_before = self._monitor.monitoring_overhead()
         self.threshold_monitor.emit_initial_state()
+        quota_guard = start_task(self._guard_quota(), name="quota")
         try:
             try:
                 yield replace(self.plan, csv_prefix=files.locust_csv_prefix)
             finally:
+                quota_guard.cancel()
                 files.close()
                 self.cluster.node_reader.request_reading()
                 self.monitoring_overhead = self._monitor.monitoring_overhead().since(overhead_before)

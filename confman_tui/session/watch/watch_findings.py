@@ -13,6 +13,9 @@ from dataclasses import replace
 
 import msgspec
 
+from confman_tui.checks.alarms import is_blocking_alarm
+from confman_tui.checks.coming_outages import KINDS as COMING_OUTAGES
+from confman_tui.checks.coming_outages import coming_outage_findings
 from confman_tui.checks.end_state import NOT_SERVING, NodeOutOfService
 from confman_tui.checks.node_errors import repeated_errors_finding
 from confman_tui.checks.observed import unobserved_finding
@@ -34,6 +37,22 @@ LONGEST_ELECTION_S = 30.0
 """An upper bound for one election on any system: Consul takes over 20 s with its default settings."""
 _PROBLEMS_OF_AN_ELECTION = (Problem.NO_LEADER, Problem.MEMBER_NOT_READY, Problem.LEADER_NOT_LISTED)
 """What any cluster may show during an election. Once such a problem has ended, its duration decides if it counts."""
+_STUCK_WITH_A_LEADER = (Problem.NOT_SERVING, Problem.NO_COMMITS)
+
+
+def is_left_without_leader(watched: WatchSummary, now: float, usual_election_s: float) -> bool:
+    """Return whether the cluster has had no working leader for longer than an election takes, and still has none.
+
+    That is so if no member responds, if those that do know no leader, or if one still claims to lead without a quorum.
+    It is not if only the leader is out of our sight, while the others go on following it.
+    """
+    view = watched.view
+    has_no_leader = view is not None and (view.member_lacks_leader or not view.responding)
+    if has_no_leader and watched.seconds_without_sight_of_leader(now) > usual_election_s:
+        return True
+    return any(
+        seen.finding.kind is Problem.NO_QUORUM and seen.active_s > usual_election_s for seen in watched.health.seen
+    )
 
 
 def watch_findings(timeline: RunTimeline, now: float, usual_election_s: float) -> list[Finding]:
@@ -65,7 +84,11 @@ def health_findings(
         if gap.cause is not Blindness.UNREACHABLE or watched.restart_covering(gap.start, gap.end or now) is None
     ]
     gaps = unobserved_finding(unexplained, now - (watched.started_at or now))
-    yield from _problem_findings(watched.findings_besides_restarts, has_gaps=gaps is not None)
+    yield from _problem_findings(
+        watched.findings_besides_restarts, has_gaps=gaps is not None, usual_election_s=usual_election_s
+    )
+    for warning in coming_outage_findings([seen.finding for seen in watched.health.seen]):
+        yield replace(warning, check="")
     if (errors := repeated_errors_finding(watched.health)) is not None:
         yield replace(errors, check="")
     if (leaderless := time_without_leader(watched, usual_election_s)) is not None:
@@ -74,23 +97,26 @@ def health_findings(
         yield replace(gaps, check="")
 
 
-def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Iterator[Finding]:
+def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool, usual_election_s: float) -> Iterator[Finding]:
     """Yield a failure or a warning for each problem that the health checks saw, even if the problem is over.
 
-    A critical alarm, such as etcd's NOSPACE, or a contradiction, such as a split brain, fails the watch. Other serious
-    problems are warnings, even a lost quorum. Two kinds are left out here:
+    A critical alarm, such as etcd's NOSPACE, or a contradiction, such as a split brain, fails the watch. So does a
+    cluster that still serves or commits nothing, after more time than an election takes. Other serious problems are
+    warnings here; `is_left_without_leader` decides about a lost quorum. These kinds are left out:
 
     - A problem that any election causes, such as "no leader", once it has ended. Its duration decides whether it is
       reported (`time_without_leader`, `_absences`, `_outlasts_elections`).
     - An unreachable cluster, if the watch ``has_gaps``: it warns of the time that was not observed already.
+    - The quota and certificates, which `coming_outage_findings` reports once for all members.
     """
     for seen in problems:
         finding = seen.finding
         is_checked_by_time = not seen.active and finding.kind in _PROBLEMS_OF_AN_ELECTION
-        is_said = has_gaps and finding.kind is Problem.UNREACHABLE
-        if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
+        is_said = (has_gaps and finding.kind is Problem.UNREACHABLE) or finding.kind in COMING_OUTAGES
+        is_stuck = finding.kind in _STUCK_WITH_A_LEADER and seen.active_s > usual_election_s
+        if is_blocking_alarm(finding):
             yield Finding.of_statement(EXIT_UNHEALTHY, Quote(seen.text_at_end, Reason(f"{finding.topic} alarm")))
-        elif finding.kind in CONTRADICTIONS:
+        elif finding.kind in CONTRADICTIONS or is_stuck:
             yield Finding.of_statement(EXIT_UNHEALTHY, _quote(seen))
         elif finding.is_serving_unchecked:
             yield Finding.of_statement(EXIT_OK, Quote(seen.text_at_end, Reason("serving not checked")))

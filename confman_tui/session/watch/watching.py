@@ -33,7 +33,7 @@ from confman_tui.session.events import Event, Sink
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.metrics_endpoint import MetricsEndpoint
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
-from confman_tui.session.watch.watch_findings import watch_findings
+from confman_tui.session.watch.watch_findings import is_left_without_leader, watch_findings
 from confman_tui.settings import Settings
 
 _IDENTIFY_EVERY_S = 2.0
@@ -99,7 +99,7 @@ class WatchSession(Session):
     @property
     def verdict(self) -> Verdict:
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
-        failures = list(self._threshold_findings())
+        failures = [*self._end_state_findings(), *self._threshold_findings()]
         said = {failure.word for failure in failures} & {Reason.LEADER_NOT_LISTED}
         now = self.clock()
         of_health = watch_findings(self._timeline, now, self.cluster.monitor.facts.usual_election_s)
@@ -114,14 +114,20 @@ class WatchSession(Session):
         """The verdict if the command ended now, which also counts a file that could not be saved."""
         return self.result.with_part(WatchResult("", self.verdict)).verdict
 
-    def _threshold_findings(self) -> Iterator[Finding]:
-        # a cluster that is gone holds no elections, and must not pass for that
-        view = self.cluster.monitor.view
-        if view.leader_is_hidden or (view.majority_refuses and thresholds_for_watch(self.settings)):
-            text = f"the nodes refuse the polls: {self.cluster.monitor.describe_cluster_state()}"
+    def _end_state_findings(self) -> Iterator[Finding]:
+        """Yield the failure of a watch that ends without a leader. An election that may still be going on is none,
+        unless there are thresholds: a cluster that is gone holds no elections, and must not pass for that."""
+        monitor = self.cluster.monitor
+        view = monitor.view
+        has_thresholds = bool(thresholds_for_watch(self.settings))
+        is_without_leader = view.leader is None and (has_thresholds or not self.watched.leader_ever_seen)
+        if view.leader_is_hidden or (view.majority_refuses and has_thresholds):
+            text = f"the nodes refuse the polls: {monitor.describe_cluster_state()}"
             yield Finding.of_reason(EXIT_NO_CLUSTER, Reason.POLLS_REFUSED, text)
-        elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
+        elif is_without_leader or is_left_without_leader(self.watched, self.clock(), monitor.facts.usual_election_s):
             yield self._missing_leader_finding()
+
+    def _threshold_findings(self) -> Iterator[Finding]:
         elections = self.cluster.incidents.elections
         seen_at = [election.origin for election in elections if not election.stalled]
         gaps = self.watched.unobserved.of_cluster()
@@ -150,6 +156,8 @@ class WatchSession(Session):
         if monitor.view.blindness is not None:
             what = monitor.why_no_leader
             word = Reason(Problem.UNREACHABLE)
+        elif monitor.view.leader is not None:
+            what = "no quorum"
         elif monitor.view.silent_leader is not None:
             what = "no status from the leader"
         return Finding.of_reason(EXIT_NO_CLUSTER, word, f"{what}: {monitor.describe_cluster_state()}{hint}")

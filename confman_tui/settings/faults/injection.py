@@ -217,8 +217,8 @@ class FaultInjectionMethods:
 
     @property
     def starts_as_it_ran(self) -> bool:
-        """Whether the user may have a node that a signal has ended started again, with the command line it had."""
-        return self.asks_user and FaultKind.RESTART not in self.commands
+        """Whether a node that a signal has ended may be started again, with the command line that it had."""
+        return (self.asks_user or self.signals) and FaultKind.RESTART not in self.commands
 
     def is_shared(self, kind: FaultKind) -> bool:
         """Return whether the command for ``kind`` names no node, which only a restart command may do."""

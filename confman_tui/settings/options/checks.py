@@ -59,7 +59,7 @@ class CheckOptions:
         "--check-reads [off|on|strict]",
         LOAD_COMMANDS,
         "write and read test registers on every node during a run, and check for stale reads and linearizability "
-        "(strict: exit code 10 on a violation); default: on in drills, else off",
+        "(strict: a violation fails even if the system allows it); default: on in drills, else off",
         values.choice(("off", "on", "strict")),
         bare="on",
     )

@@ -19,7 +19,7 @@ class GeneralOptions:
     yes: bool = _option(
         "--yes",
         LOAD_COMMANDS | {CLEAN, RUNS},
-        "confirm seeding more than 2 GB per node, and running your fault commands",
+        "confirm running your fault commands, seeding over 2 GB per node, or filling over 80 % of etcd's quota",
         flag_only=True,
     )
     """Whether to go ahead without confirmation: large seeding, fault commands and removals."""

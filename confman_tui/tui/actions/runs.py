@@ -116,7 +116,10 @@ class RunActions(BaseApp):
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Ask the user whether to seed this much data, and tell the session if the user agrees."""
-        if volume.permanent_bytes:
+        if volume.quota_share:
+            verb = "write"
+            consequence = "No cleanup frees that space, and a full database rejects everybody's writes."
+        elif volume.permanent_bytes:
             verb = "write"
             consequence = "No cleanup frees that disk space. --payload-kind same may avoid most of it."
         else:

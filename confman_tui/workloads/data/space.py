@@ -1,6 +1,10 @@
 """Tracks the free space in a cluster's storage quota, and checks the server's limit on the size of a value. A full
 cluster refuses everybody's writes until an operator frees space. So nothing is started that would not fit, and a run is
-stopped before the quota is reached."""
+stopped before the quota is reached.
+
+Removing our keys frees none of that space. So without the user's confirmation we leave the database below 80 % of the
+quota, where its health begins to warn. Only what adds less than 1 % may go beyond, so that a fuller cluster can still
+be tested."""
 
 from __future__ import annotations
 
@@ -8,6 +12,7 @@ import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from math import inf
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
@@ -21,6 +26,10 @@ from confman_tui.systems.vitals import Vitals
 
 USABLE_SHARE = 0.95
 """The share of the quota that the benchmark may fill. The rest is for other clients, and for deleting our keys."""
+UNCONFIRMED_SHARE = 0.8
+"""The share that it may fill without the user's confirmation."""
+SMALL_SHARE = 0.01
+"""What adds less than this share needs no confirmation."""
 DEFAULT_QUOTA_BYTES = 2 * 1024**3
 """etcd's default, assumed for nodes that report their size but not their quota."""
 QUERY_TIMEOUT_S = 5.0
@@ -81,12 +90,24 @@ class QuotaSpace:
         """Return a copy with the free space that is left at this database size; unchanged without a limit."""
         return self if self.limit_bytes is None else replace(self, free_bytes=max(0, self.limit_bytes - db_bytes))
 
+    @property
+    def quota_bytes(self) -> float:
+        return inf if self.limit_bytes is None else self.limit_bytes / USABLE_SHARE
+
+    @property
+    def unconfirmed_bytes(self) -> float:
+        """How much may be added without the user's confirmation; infinite without a limit."""
+        if self.free_bytes is None:
+            return inf
+        below_warning = self.free_bytes - (USABLE_SHARE - UNCONFIRMED_SHARE) * self.quota_bytes
+        return min(self.free_bytes, max(below_warning, SMALL_SHARE * self.quota_bytes))
+
+    def share_after(self, size: float) -> float:
+        """Return the share of the quota that is used once ``size`` more bytes are stored."""
+        return USABLE_SHARE - max(0.0, (self.free_bytes or 0) - size) / self.quota_bytes
+
     def fits(self, writes: float, value_bytes: int) -> bool:
         return self.free_bytes is None or stored_bytes(writes, value_bytes) <= self.free_bytes
-
-    def check(self, writer_name: str, writes: float, value_bytes: int) -> None:
-        """Raise UsageError unless this many writes fit into the quota; ``writer_name`` is the message's subject."""
-        self.check_bytes(writer_name, stored_bytes(writes, value_bytes))
 
     def check_bytes(self, writer_name: str, size: int) -> None:
         """Raise UsageError unless ``size`` more bytes fit into the quota; ``writer_name`` is the message's subject."""
