@@ -28,6 +28,7 @@ from confman_tui.presentation.building.checks import expected_reads_text
 from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.comparisons import GLYPH_BY_TONE, metrics_section
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.building.repeat_needs import repeat_additions
 from confman_tui.presentation.page import (
     Badge,
     Headline,
@@ -46,7 +47,6 @@ from confman_tui.results.comparison.model import MetricComparison, RunComparison
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import VerdictReason, verdict_from_reasons
-from confman_tui.wording.of_repeats import repeat_notes
 
 
 def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
@@ -76,7 +76,7 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
         _experiment_headline(result, has_warnings=bool(warnings)),
         **remark_fields([*warnings, *_notes(result)]),
         repeat_commands=tuple(dict.fromkeys(shell_line(sample.reproduce) for sample in failed_samples)),
-        repeat_notes=repeat_notes(chain.from_iterable(sample.reproduce_needs for sample in failed_samples)),
+        repeat_additions=repeat_additions(chain.from_iterable(sample.reproduce_needs for sample in failed_samples)),
         repeat_title="To repeat a sample that failed",
         sections=tuple(sections),
         caveats=tuple(caveats),

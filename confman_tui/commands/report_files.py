@@ -42,6 +42,7 @@ from confman_tui.presentation.building.report_pages import (
 from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.without_commands import page_without_commands
 from confman_tui.results.command import CommandResult, Part, saved_id_of_part
 from confman_tui.results.comparison.model import RunComparison, Side
 from confman_tui.results.formatting import one_line
@@ -159,6 +160,7 @@ def _hunt_page_with_graphs(store: RunStore, result: HuntResult) -> ResultPage:
 def render_pages(pages: Sequence[ResultPage], format: str, *, title: str = "", verbose: bool = False) -> str:
     if not verbose:
         pages = [page.without_diagnostics() for page in pages]
+    pages = [page_without_commands(page) for page in pages]
     # imported here, so that only a report of that format waits for its library
     if format == JUNIT:
         from confman_tui.presentation.renderers.junit import render_junit

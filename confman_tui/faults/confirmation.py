@@ -6,7 +6,6 @@ Each fault has an *undo*, such as the restart after a kill. A schedule is a list
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -14,8 +13,8 @@ from math import inf
 from typing import NamedTuple
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text.command_lines import shown_command
 from confman_tui.core.text.numbers import plural_s
-from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
@@ -176,7 +175,7 @@ def _command_template(fault_methods: FaultInjectionMethods, kind: FaultKind) -> 
         return f"# no {kind}: {why}"
     if kind not in fault_methods.commands:
         return f"{kind} that node"
-    return shlex.join(redact_secrets(fault_methods.template(kind)))
+    return shown_command(fault_methods.template(kind))
 
 
 def confirmation_required_error(activity: str, commands: Sequence[str], flags: str = "--yes") -> UsageError:

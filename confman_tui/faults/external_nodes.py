@@ -28,13 +28,13 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.supervision import reporting_unexpected
-from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.core.text.command_lines import shown_command
 from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S
 from confman_tui.faults.local_nodes import processes_of
-from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
+from confman_tui.faults.local_process import MAX_COMMAND_CHARS, ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
 from confman_tui.faults.own_processes.restarter import (
@@ -131,10 +131,10 @@ class ExternalNodes:
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
             ended = self._ended_processes.get(node)
-            return "" if ended is None else printable_line(shlex.join(ended.arguments), _MAX_COMMAND_LINE_CHARS)
+            return "" if ended is None else printable_line(shown_command(ended.arguments), _MAX_COMMAND_LINE_CHARS)
         with self._lock:
             self._shown_processes[node] = found = self._paused.get(node) or self.process_of(node)
-            return f"pid {found.pid}: {found.command}"
+            return f"pid {found.pid}: {printable_line(shown_command(found.arguments), MAX_COMMAND_CHARS)}"
 
     def check_signal(self, kind: FaultKind, node: str, endpoints: Sequence[str]) -> str:
         """Return a warning on what else the signal may reach, or "". Raises NotTheNodeError if the node's process is
@@ -409,7 +409,7 @@ class ExternalNodes:
             raise FaultRefusedError(f"{' or '.join(filter(None, (node, peer)))} {error}") from None
 
     def _redacted_command(self, kind: FaultKind, node: str, peer: str = "") -> str:
-        return shlex.join(redact_secrets(self._argv(kind, node, peer)))
+        return shown_command(self._argv(kind, node, peer))
 
     def _restart_log(self, node: str) -> str:
         if self._log_folder is None:

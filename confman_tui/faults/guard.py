@@ -6,7 +6,6 @@ both processes share."""
 from __future__ import annotations
 
 import os
-import shlex
 import threading
 from collections import deque
 from collections.abc import Callable
@@ -22,7 +21,7 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.core.secret import Secret, known_secrets
 from confman_tui.core.supervision import start_thread
-from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.core.text.command_lines import shown_command
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.own_processes.start_record import StartRecord
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
@@ -134,7 +133,7 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
     def warning_text(self) -> str:
         fault = self.task.lasting_fault or FaultKind.ISOLATE
         state = "down" if fault.ends_process else PAST_TENSE[fault]
-        way = f". Run it yourself: {shlex.join(redact_secrets(self.task.undo.argv))}" if self.task.undo.argv else ""
+        way = f". Run it yourself: {shown_command(self.task.undo.argv)}" if self.task.undo.argv else ""
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 

@@ -21,11 +21,11 @@ from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 
 WILDCARD_ADDRESSES = frozenset({"0.0.0.0", "::", ""})
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
-_MAX_COMMAND_CHARS = 160
+MAX_COMMAND_CHARS = 160
 
 
 def format_command(arguments: Sequence[str]) -> str:
-    return printable_line(" ".join(redact_secrets(arguments)), _MAX_COMMAND_CHARS)
+    return printable_line(" ".join(redact_secrets(arguments)), MAX_COMMAND_CHARS)
 
 
 class ListeningProcess(msgspec.Struct, frozen=True):

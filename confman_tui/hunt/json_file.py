@@ -31,6 +31,7 @@ def hunt_document(result: HuntResult) -> dict[str, Any]:
         "violation": result.kind and result.kind.value,
         "found_in_trial": found and found.number,
         "reproduce": list(result.reproduce) or None,
+        "reproduce_needs": list(map(str, result.main.shown_trial.command_needs)) if result.main else [],
         "reproduce_runs": len(result.main.runs) if result.main else 0,
         "reproduce_failures": len(result.main.failed_runs) if result.main else 0,
         "checked_operations": result.checked_operations,

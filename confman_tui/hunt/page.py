@@ -22,6 +22,7 @@ from confman_tui.hunt.seen import SeenViolation
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.building.repeat_needs import repeat_additions
 from confman_tui.presentation.page import (
     NO_TABLE,
     Badge,
@@ -38,7 +39,6 @@ from confman_tui.presentation.page import (
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import reasons_of
-from confman_tui.wording.of_repeats import repeat_notes
 
 _KIND = "hunt"
 _BRIEF_HAPPENINGS = 12
@@ -56,7 +56,7 @@ def hunt_page(result: HuntResult) -> ResultPage:
         sections=(Section(trials_table(result), NO_TABLE, "wide"),),
         repeat_commands=() if result.violation is None else (shell_line(result.reproduce),),
         repeat_title=words.shrinking_text(result),
-        repeat_notes=() if shown_trial is None else repeat_notes(shown_trial.command_needs),
+        repeat_additions=repeat_additions(() if shown_trial is None else shown_trial.command_needs),
         other_violations=tuple(_other_violations(result)),
         id=one_line(result.run_id, 120),
         test_cases=_test_cases(result),

@@ -301,6 +301,16 @@ class TestCase:
 
 
 @dataclass(frozen=True, slots=True)
+class RepeatAdditions:
+    """What must be added to the commands that repeat a page's runs."""
+
+    notes: tuple[str, ...] = ()
+    own_commands: str = ""
+    """Only for the terminal, since they may have a secret: the flags with the user's commands, each after a space."""
+    notes_beside_own_commands: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class OtherViolation:
     """What a hunt has seen besides the violation in its verdict."""
 
@@ -331,8 +341,7 @@ class ResultPage:
     repeat_commands: tuple[str, ...] = ()
     """For each run that failed, the line for a shell that repeats it. It is never wrapped or cut."""
     repeat_title: str = REPEAT_TITLE
-    repeat_notes: tuple[str, ...] = ()
-    """What must be added to those commands."""
+    repeat_additions: RepeatAdditions = RepeatAdditions()
     other_violations: tuple[OtherViolation, ...] = ()
     events: Section = Section(NO_TABLE)
     sections: tuple[Section, ...] = ()

@@ -10,6 +10,7 @@ from typing import Any
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.output_queue import OutputQueue
+from confman_tui.core.text.command_lines import json_without_commands
 from confman_tui.printing.event_printer import Printer
 from confman_tui.printing.watch_lines import json_lines_of
 from confman_tui.session.events import Event, NoticeGiven
@@ -28,7 +29,7 @@ class JsonLinesPrinter(Printer):
     def __call__(self, event: Event) -> None:
         if not self._has_ended:
             for line in json_lines_of(event, now()):
-                self._lines.offer(json.dumps(line) + "\n")
+                self._lines.offer(json_without_commands(json.dumps(line)) + "\n")
         elif isinstance(event, NoticeGiven):
             self.print_line(f"confman-tui: {event.text}")
 
@@ -41,7 +42,7 @@ class JsonLinesPrinter(Printer):
         """Print the last line, which is never dropped. The polls go on until the session is closed, so later events
         are left out, and notices go to standard error."""
         self._has_ended = True
-        self._lines.put(json.dumps(line) + "\n")
+        self._lines.put(json_without_commands(json.dumps(line)) + "\n")
 
     def wait_until_printed(self) -> None:
         """Wait for the reader, however long. Raises UsageError for a write error other than a closed pipe."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, TextIO
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.streams import is_same_as_stdout, print_last_line, write_result
+from confman_tui.core.text.command_lines import json_without_commands
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.session.monitor_events import Level, NoticeGiven
@@ -43,7 +44,7 @@ class WarningsOnlyPrinter:
 
     def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
         if as_json:
-            text = json.dumps(output.document(), indent=2)
+            text = json_without_commands(json.dumps(output.document(), indent=2))
         elif output.on_terminal is not None and (terminal := terminal_of(sys.stdout)) is not None:
             text = output.on_terminal(terminal)
         else:

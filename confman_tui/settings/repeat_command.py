@@ -37,14 +37,13 @@ _OF_OWN_CLUSTERS = (
 
 def repeat_command(settings: Settings) -> tuple[str, ...]:
     """Return the arguments of a headless command with these settings, from the program's name on. It has what differs
-    from the defaults, except for secrets and for how results are shown and saved."""
+    from the defaults, except for secrets, the user's `own_commands`, and how results are shown and saved."""
     if settings.traits.fixed_scenarios:
         settings = _without_series(settings)
     words = [PROGRAM, *settings.traits.words]
     if settings.takes("headless"):
         words.append("--headless")
-    left_out = {*_NEVER, *_not_for_cluster(settings), *_not_for_load(settings)}
-    chosen = [setting for setting in SETTINGS if _may_matter(setting, settings) and setting.name not in left_out]
+    chosen = [setting for setting in _chosen(settings) if not setting.name.endswith("-cmd")]
     for setting in chosen:
         words += _words_of(setting, settings) if setting.group == _LOCAL_CLUSTER_GROUP else ()
     for scenario in _loads_of(settings):
@@ -53,6 +52,18 @@ def repeat_command(settings: Settings) -> tuple[str, ...]:
         words += _words_of(setting, settings) if setting.group != _LOCAL_CLUSTER_GROUP else ()
     # a file's name may have bytes that JSON can't hold
     return tuple(hide_in_output(os.fsencode(word).decode(errors="replace")) for word in words)
+
+
+def own_commands(settings: Settings) -> dict[str, list[str]]:
+    """Return the flag and value of each command that `repeat_command` leaves out, by the setting's name. Any word of a
+    command may be a secret."""
+    commands = (setting for setting in _chosen(settings) if setting.name.endswith("-cmd"))
+    return {setting.name: words for setting in commands if (words := _words_of(setting, settings))}
+
+
+def _chosen(settings: Settings) -> list[Setting]:
+    left_out = {*_NEVER, *_not_for_cluster(settings), *_not_for_load(settings)}
+    return [setting for setting in SETTINGS if _may_matter(setting, settings) and setting.name not in left_out]
 
 
 def _may_matter(setting: Setting, settings: Settings) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import StrEnum
 
@@ -18,6 +18,15 @@ class RepeatNeed(StrEnum):
 
     ALLOW_FAULTS = "allow_faults"
     RESTART_CMD = "restart_cmd"
+    FAULT_CMD = "fault_cmd"
+    KILL_CMD = "kill_cmd"
+    STOP_CMD = "stop_cmd"
+    PAUSE_CMD = "pause_cmd"
+    RESUME_CMD = "resume_cmd"
+    ISOLATE_CMD = "isolate_cmd"
+    PARTITION_CMD = "partition_cmd"
+    HEAL_CMD = "heal_cmd"
+    LOG_CMD = "log_cmd"
     YES = "yes"
     LOCUST_ARGUMENTS = "locust_arguments"
     API_KEY = "api_key"
@@ -29,9 +38,17 @@ class RepeatNeed(StrEnum):
     """Keys have changed the number of users during the run."""
 
 
-def needs_of_command(settings: Settings, command: Sequence[str]) -> tuple[RepeatNeed, ...]:
-    """Return what the `repeat_command` of these settings lacks."""
-    return (*_missing_permissions(settings), *_missing_secrets(settings, command))
+typed_commands: dict[RepeatNeed, Sequence[str]] = {}
+"""The flags and values that this process has left out of a command that repeats a run. Only the terminal gets them."""
+
+
+def needs_of_command(
+    settings: Settings, command: Sequence[str], own_commands: Mapping[str, Sequence[str]]
+) -> tuple[RepeatNeed, ...]:
+    """Return what the `repeat_command` of these settings lacks, and remember its ``own_commands``."""
+    left_out = {RepeatNeed(name.replace("-", "_")): words for name, words in own_commands.items()}
+    typed_commands.update(left_out)
+    return (*left_out, *_missing_permissions(settings), *_missing_secrets(settings, command))
 
 
 def with_permissions_for(steps: Schedule, settings: Settings) -> Settings:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from confman_tui.core.secret import HIDDEN
+from confman_tui.core.text.numbers import name_list
 from confman_tui.settings.repeat_needs import RepeatNeed
 
 _TEXTS = {
@@ -21,4 +22,8 @@ _TEXTS = {
 
 
 def repeat_notes(needs: Iterable[RepeatNeed]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(_TEXTS[need] for need in needs))
+    distinct = list(dict.fromkeys(needs))
+    notes = [_TEXTS[need] for need in distinct if need in _TEXTS]
+    if flags := ["--" + need.replace("_", "-") for need in distinct if need not in _TEXTS]:
+        notes.insert(0, f"add your {name_list(flags)}: commands are not saved, since they may have a secret")
+    return tuple(notes)

@@ -26,7 +26,7 @@ from confman_tui.session.fresh_cluster.fresh_run import FreshRun, MakeSession, S
 from confman_tui.session.fresh_cluster.pause_detector import PauseDetector
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
-from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_command import own_commands, repeat_command
 from confman_tui.settings.repeat_needs import needs_of_command
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 from confman_tui.wording.of_runs import busy_machine_warning
@@ -186,7 +186,7 @@ class HuntRunner(StoppableRunner[HuntResult]):
             setup=setup,
             seconds=self._clock() - trial.started,
             command=command,
-            command_needs=needs_of_command(settings, command),
+            command_needs=needs_of_command(settings, command, own_commands(settings)),
         )
         is_news = ended.on_busy_machine and not any(earlier.on_busy_machine for earlier in self._hunt.trials)
         warning = busy_machine_warning(fresh.machine) if is_news else ""

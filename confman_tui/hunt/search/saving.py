@@ -22,20 +22,25 @@ class HuntFolder(ParentFolder):
     def __init__(self, plan: HuntPlan, started: float) -> None:
         super().__init__(plan.settings, RunKind.HUNT, RunKind.HUNT.value, started)
         self._value_bytes = plan.value_bytes
-        self._workload_files: dict[str, Path] = {}
+        self._workload_names: dict[str, str] = {}
+        """The name of each workload's file, by its text."""
 
     def workload_file(self, setup: TrialSetup) -> Path:
         """Return the file with the setup's workload, which stays for the command that repeats a trial."""
         text = workload_text(setup, self._value_bytes)
-        if text not in self._workload_files:
-            path = self.path / f"workload-{len(self._workload_files) + 1}.toml"
-            with replacing(path) as stream:
-                stream.write(text)
-            self._workload_files[text] = path
-        return self._workload_files[text]
+        name = self._workload_names.setdefault(text, f"workload-{len(self._workload_names) + 1}.toml")
+        self._write_missing_workload_files()
+        return self.path / name
+
+    def _write_missing_workload_files(self) -> None:
+        for text, name in self._workload_names.items():
+            if not (path := self.path / name).exists():
+                with replacing(path) as stream:
+                    stream.write(text)
 
     def save(self, result: HuntResult, *, ended: float | None) -> None:
         """Save the trials so far, so that they outlast a kill, and with ``ended`` mark the hunt complete."""
+        self._write_missing_workload_files()
         write_json(self.path / FILE_NAME, hunt_document(result))
         verdict = verdict_fields(result.verdict)
         if not result.verdict.exit_code:

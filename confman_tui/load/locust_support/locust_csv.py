@@ -13,7 +13,9 @@ from typing import Any
 from locust.stats import PERCENTILES_TO_REPORT, StatsCSVFileWriter
 
 from confman_tui.core.clock import now
+from confman_tui.core.machine.held_file import HeldFile
 from confman_tui.core.machine.processes import exists
+from confman_tui.core.paths import ensure_output_folder
 from confman_tui.load.locust_support.stats_history import StatsHistory
 from confman_tui.measurement.sample import SecondSample
 
@@ -28,16 +30,19 @@ class CsvFiles:
         percentiles per request kind, not run totals."""
         self._final_by_temporary: dict[Path, Path] = {}
         self._writer: Any = None
+        self._held: list[HeldFile] = []
         self._idle_until: float | None = None
         """The end of the latest sample on the system's clock, if no request ended in that sample."""
         self.error = ""
         if prefix is None:
             return
+        self._folder = prefix.parent
         self._name, temporary = prefix.name, f"{prefix.parent}/.{prefix.name}.{os.getpid()}.part"
         self._final_by_temporary = {Path(temporary + suffix): Path(f"{prefix}{suffix}") for suffix in SUFFIXES}
         _remove_stale_temporary_files(prefix)
         try:
             self._writer = StatsCSVFileWriter(environment, PERCENTILES_TO_REPORT, temporary, full_history=full_history)
+            self._held += map(HeldFile, self._final_by_temporary)
             self._history = StatsHistory(self._writer, time.time())
         except OSError as error:
             self._record_error(error)
@@ -68,6 +73,9 @@ class CsvFiles:
             writer.exceptions_csv(writer.exceptions_csv_writer)
             self._history.finish(time.time())
             writer.close_files()
+            ensure_output_folder(self._folder)
+            for held in self._held:
+                held.put_back()
             for temporary, final in self._final_by_temporary.items():
                 temporary.replace(final)
         except OSError as error:
@@ -88,6 +96,8 @@ class CsvFiles:
             ):
                 with contextlib.suppress(OSError):
                     handle.close()
+        for held in self._held:
+            held.release()
         for temporary in self._final_by_temporary:
             with contextlib.suppress(OSError):
                 temporary.unlink()

@@ -35,10 +35,11 @@ from confman_tui.presentation.building.remarks import (
     remarks_of,
     run_notes,
 )
+from confman_tui.presentation.building.repeat_needs import repeat_additions
 from confman_tui.presentation.building.tiles import impact_tiles
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
-from confman_tui.presentation.page import NoteWeight, Remark, ResultPage, Section, Table
+from confman_tui.presentation.page import NoteWeight, Remark, RepeatAdditions, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
 from confman_tui.presentation.tables.node_work import node_timings_note, snapshots_table
 from confman_tui.presentation.tables.reply_table import result_failures_table
@@ -59,7 +60,6 @@ from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 from confman_tui.settings.repeat_needs import RepeatNeed
 from confman_tui.settings.scenarios import distinct_run_names
-from confman_tui.wording.of_repeats import repeat_notes
 
 _BRIEF_EVENTS = 8
 _BRIEF_THRESHOLDS = 4
@@ -316,7 +316,7 @@ def _series_caveats(series: RunSeries, steps: Sequence[tuple[str, ScenarioResult
 
 class _RepeatFields(TypedDict):
     repeat_commands: tuple[str, ...]
-    repeat_notes: tuple[str, ...]
+    repeat_additions: RepeatAdditions
 
 
 def _repeat_fields(results: Iterable[ScenarioResult | DrillResult | RunSeries]) -> _RepeatFields:
@@ -334,7 +334,7 @@ def _repeat_fields(results: Iterable[ScenarioResult | DrillResult | RunSeries]) 
             if run.reproduce:
                 commands.append(shell_line(run.reproduce))
             needs += run.reproduce_needs
-    return {"repeat_commands": tuple(dict.fromkeys(commands)), "repeat_notes": repeat_notes(needs)}
+    return {"repeat_commands": tuple(dict.fromkeys(commands)), "repeat_additions": repeat_additions(needs)}
 
 
 def _timed_incidents(result: ScenarioResult, names: NodeNames) -> list[tuple[str, Incident]]:

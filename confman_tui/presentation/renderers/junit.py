@@ -28,7 +28,7 @@ def render_junit(pages: Sequence[ResultPage]) -> str:
             suite.add_property(name, _xml_safe(value))
         for command in page.repeat_commands:
             suite.add_property("reproduce", command)
-        for note in page.repeat_notes:
+        for note in page.repeat_additions.notes:
             suite.add_property("reproduce needs", note)
         for case in map(_test_case, page.test_cases):
             name, number = case.name, 1

@@ -93,7 +93,7 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
     blocks.append(_remarks((*page.warnings, *page.notes), max_rows))
 
     blocks.append(_repeat_block(page.repeat_title, page.repeat_commands))
-    blocks += map(escape_markdown, page.repeat_notes)
+    blocks += map(escape_markdown, page.repeat_additions.notes)
     blocks += [_other_violation(other, max_rows) for other in page.other_violations]
     blocks += [_section(section, max_rows) for section in page.further_sections if _is_in_summary(section)]
     return _joined(blocks)

@@ -63,7 +63,9 @@ def _page_blocks(page: ResultPage, width: int, *, is_piped: bool) -> list[list[S
     remarks += [*paragraph(page.folded_hint, width, "dim", "  "), *remark_lines(page.passed_checks, width)]
 
     details = [repeat_lines(page, width)]
-    details += [other_violation_lines(other, width) for other in page.other_violations]
+    details += [
+        other_violation_lines(other, width, page.repeat_additions.own_commands) for other in page.other_violations
+    ]
     details += [section_lines(section, width) for section in page.further_sections if section.place != "setup"]
     details.append(section_lines(page.events, width))
 
@@ -242,13 +244,14 @@ def repeat_lines(page: ResultPage, width: int) -> list[StyledLine]:
     if not page.repeat_commands:
         return []
     lines = paragraph(page.repeat_title, width, "title")
-    lines += [[(command, "plain")] for command in page.repeat_commands]
-    lines += _paragraphs(page.repeat_notes, width, first="  → ", hang="    ")
+    additions = page.repeat_additions
+    lines += [[(command + additions.own_commands, "plain")] for command in page.repeat_commands]
+    lines += _paragraphs(additions.notes_beside_own_commands, width, first="  → ", hang="    ")
     return lines
 
 
-def other_violation_lines(other: OtherViolation, width: int) -> list[StyledLine]:
-    commands: list[StyledLine] = [[(command, "plain")] for command in other.repeat_commands]
+def other_violation_lines(other: OtherViolation, width: int, own_commands: str = "") -> list[StyledLine]:
+    commands: list[StyledLine] = [[(command + own_commands, "plain")] for command in other.repeat_commands]
     return [
         *paragraph(other.title, width, "title", hang="  "),
         *remark_lines(other.remarks, width),

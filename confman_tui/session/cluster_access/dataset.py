@@ -6,13 +6,14 @@ import asyncio
 import secrets
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.key_by_key import KeyByKeyClient
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError
+from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, ResultsError
 from confman_tui.core.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, namespaces_of, workload_namespaces
 from confman_tui.history.operation import Operation
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
@@ -25,6 +26,7 @@ from confman_tui.session.stops import Stops
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.storage.files.output_folder import os_error_text
+from confman_tui.storage.files.published import publishing
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.known_keys import MAX_KEYS, LatestWrites, as_seed, tier_seeds
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, LeaseHeldError
@@ -190,13 +192,19 @@ class Dataset:
             self._write_seeded_key_list()
 
     def _write_seeded_key_list(self) -> None:
-        path = Path(self.settings.output_dir) / f"{self.tier.name}-key-registry.json"
+        path = self.settings.output_dir / f"{self.tier.name}-key-registry.json"
         try:
-            key_registry.write_registry(path, self.keys)
+            with publishing(path.parent, [path], partial(self.notice, level=Level.WARNING)):
+                key_registry.write_registry(path, self._keys_before_fill or self.keys)
             self.registry_files = (str(path),)
-        except OSError as error:
-            text = f"{path} can't be written: {os_error_text(error)}"
+        except (OSError, ResultsError) as error:
+            text = f"{path} can't be written: {os_error_text(error)}" if isinstance(error, OSError) else str(error)
             self._emit(NoticeGiven(Level.ERROR, text, self._clock(), EXIT_SAVE_FAILED))
+
+    def restore_seeded_key_list(self) -> None:
+        """Write the file of the seeded keys again if somebody has removed it, as with the whole output folder."""
+        if any(not Path(file).exists() for file in self.registry_files):
+            self._write_seeded_key_list()
 
     async def reset(self, stop: asyncio.Event | None = None) -> None:
         """Restore the state after `seed`, or after `seed_extra_keys`, by removing what scenarios have written."""

@@ -27,7 +27,7 @@ def command_with_node(settings: Settings, nodes: Sequence[str], new_node: str) -
     except UsageError:
         return "", []
     words = [PROGRAM, *settings.traits.words, "--nodes", endpoints, *_other_flags(settings)]
-    secrets = (BY_NAME[name] for name in settings.typed_flags if BY_NAME[name].secret)
+    secrets = (BY_NAME[name] for name in settings.typed_flags if BY_NAME[name].secret or name.endswith("-cmd"))
     names = ["the words after --" if setting.env_only else setting.flag for setting in secrets]
     return shell_line(map(hide_in_output, words)), names
 
@@ -38,7 +38,7 @@ def _other_flags(settings: Settings) -> Iterator[str]:
         flags["context"] = settings.context
     for name, value in flags.items():
         setting = BY_NAME[name]
-        if setting.secret or name == "nodes":
+        if setting.secret or name == "nodes" or name.endswith("-cmd"):
             continue
         if isinstance(value, bool):
             yield setting.flag if value else f"{setting.flag}=no"

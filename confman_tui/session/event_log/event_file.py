@@ -15,8 +15,10 @@ from typing import BinaryIO
 import msgspec
 
 from confman_tui import __version__
+from confman_tui.core.machine.held_file import HeldFile
 from confman_tui.core.secret import hide_in_output
 from confman_tui.core.supervision import start_thread
+from confman_tui.core.text.command_lines import json_without_commands
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
 from confman_tui.storage.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
@@ -52,6 +54,7 @@ class EventsWriter:
         try:
             # unbuffered, so that written data survives the end of this process
             self._file: BinaryIO = path.open("wb", buffering=0)
+            self._held = HeldFile(path)
         except OSError as error:
             raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
         self._compressor = _new_gzip_member()
@@ -87,11 +90,13 @@ class EventsWriter:
                     break
         try:
             self._file.close()
+            self._held.put_back()
         except OSError as error:
             self._report_write_error(error)
 
     def _flush(self, final: bool) -> None:
-        plain = self._unwritten_header + hide_in_output(b"".join(self._pop_encoded_lines()).decode()).encode()
+        lines = json_without_commands(b"".join(self._pop_encoded_lines()).decode())
+        plain = self._unwritten_header + hide_in_output(lines).encode()
         self._unwritten_header = b""
         if not plain and not final:
             return

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from confman_tui.core.secret import hide_in_own_text
@@ -42,7 +43,11 @@ class ParentFolder:
         self._store = RunStore(settings.output_dir)
         self._folder = RunFolder(settings.output_dir, manifest)
         self.id = self._folder.id
-        self.path = self._folder.path
+
+    @property
+    def path(self) -> Path:
+        """The folder, which is made again if somebody has removed it."""
+        return self._folder.restore()
 
     def update(
         self, run_ids: Sequence[str], verdict: Mapping[str, Any], *, ended: float | None, stopped_early: bool

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections import Counter
 from collections.abc import Callable, Mapping
 
@@ -13,7 +12,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.secret import Secret
-from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.core.text.command_lines import shown_command
 from confman_tui.elections.text.of_logs import unread_logs_text
 from confman_tui.observer.logs.log_command import MAX_PARSED_LINES_PER_S, MAX_QUICK_FAILURES, CommandTrouble
 from confman_tui.observer.reader_messages import SourcesRead
@@ -125,7 +124,7 @@ class OwnNodeMonitor:
         self._has_reader_failed = False
         self._read = {source.node: source for source in read.sources}
         for trouble in read.troubles:
-            command = shlex.join(redact_secrets(self._command_lines.get(trouble.node, ())))
+            command = shown_command(self._command_lines.get(trouble.node, ()))
             self._warn_once(
                 "flood" if trouble.floods else "failure", _trouble_text(trouble, command, self._node_names())
             )

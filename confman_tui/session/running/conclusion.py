@@ -103,6 +103,7 @@ async def verify_and_build_result(
         reads_verdict = None
     _report_findings(session, run, findings, verification)
 
+    cluster.dataset.restore_seeded_key_list()
     result = build_result(
         run,
         verification,
@@ -241,7 +242,7 @@ async def _save_history(session: Session, run: ScenarioRun, history: RunHistory)
     """Save the history in the run's folder, and return a finding if it was too long for that."""
     folder = run.folder
     try:
-        if folder is not None and not await session.final_checks.compute(save_history, folder.path, history):
+        if folder is not None and not await session.final_checks.compute(save_history, folder.restore(), history):
             return [truncation_finding(FindingStatus.WARNING)]
     except ResultsError as error:
         run.report_write_error(str(error))
@@ -271,7 +272,7 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
     run.nodes.close()
     if run.folder is not None:
         with reporting_errors(run.report_write_error):
-            await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
+            await asyncio.to_thread(run.nodes.save_log, run.folder.restore(), started)
     if monitor is None:
         return []
     is_tested = session.settings.launch_spec is not None or session.settings.no_quorum_guard

@@ -84,5 +84,5 @@ async def _with_node_data(session: Session, run: ScenarioRun, result: ScenarioRe
         return _with_finding(result, not_kept_finding("the run has no folder"))
     session.report_phase(Phase.VERIFYING, "keeping the nodes' data")
     checks = session.final_checks
-    path, finding = await checks.compute(keeper.keep, local_cluster, run.folder.path, checks.stopped.is_set)
+    path, finding = await checks.compute(keeper.keep, local_cluster, run.folder.restore(), checks.stopped.is_set)
     return _with_finding(replace(result, node_data=path), finding)

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.core.text.command_lines import shown_command
 from confman_tui.faults.confirmation import confirmation_required_error, schedule_commands
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings
@@ -62,7 +61,7 @@ def _check_fault_commands(settings: Settings, fault_methods: FaultInjectionMetho
             CommandTarget(host_of(node), port_of(node), at, f"NAME-{at}", f"MEMBER-{at}")
             for at, node in enumerate(nodes, 1)
         ]
-        lines = [shlex.join(redact_secrets(fault_methods.command_line(kind, target, targets[0]))) for target in targets]
+        lines = [shown_command(fault_methods.command_line(kind, target, targets[0])) for target in targets]
         if len(set(lines)) < len(lines) and not fault_methods.is_shared(kind):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 

@@ -58,6 +58,7 @@ async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bo
     if not plan.workload.locustfile or session.stopping():
         return plan
     session.report_phase(Phase.GATHERING, plan.workload.name)
+    session.cluster.dataset.restore_seeded_key_list()
     registry = next(map(os.path.abspath, session.cluster.dataset.registry_files), "")
     arguments = session.settings.locust_arguments or ()
     loaded = asyncio.wrap_future(session.engine.load_locustfile(plan, registry, arguments))

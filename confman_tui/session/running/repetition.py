@@ -15,7 +15,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import BENCH, DRILL, SWEEP
 from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, FaultStep, format_schedule, waits_for_events
-from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_command import own_commands, repeat_command
 from confman_tui.settings.repeat_needs import RepeatNeed, needs_of_command, with_permissions_for
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -30,7 +30,7 @@ def with_repeat_command(session: Session, run: ScenarioRun, result: ScenarioResu
     settings = with_key_faults or settings
     command = repeat_command(settings)
 
-    needs = list(needs_of_command(settings, command))
+    needs = list(needs_of_command(settings, command, own_commands(settings)))
     if session.cluster.local_cluster is not None and session.cluster.local_cluster.issued_api_key:
         needs = [need for need in needs if need is not RepeatNeed.API_KEY]  # the new nodes will issue one too
     was_confirmed = session.confirmed_bytes or session.cluster.dataset.quota.is_confirmed

@@ -8,6 +8,7 @@ from confman_tui.measurement.failure_rows import texts_of_cause
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.standstills import StandstillEffect
+from confman_tui.settings.workload import OperationKind
 
 _OUR_CAUSES = NOT_THE_CLUSTERS_CAUSES | LOCAL_CAUSES
 
@@ -56,7 +57,7 @@ class RunFailures:
         # a locustfile's requests are seen only when they end
         age_s = self._plan.request_timeout_s if self._plan.workload.locustfile else self._oldest_in_flight_s
         by_kind = {}
-        by_node_and_kind = {}
+        by_node_and_kind: dict[tuple[str, OperationKind], int] = {}
         for kind, part in sample.operations.items():
             by_kind[kind] = sum(number for cause, number in part.failed_by_cause.items() if cause not in _OUR_CAUSES)
             by_node_and_kind |= {(node, kind): number for node, number in part.failed_by_node.items()}

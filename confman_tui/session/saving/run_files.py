@@ -16,6 +16,8 @@ from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 from confman_tui.storage.files.output_folder import ResultsError, path_of, publish, scratch_folder
+from confman_tui.storage.files.published import publishing
+from confman_tui.storage.files.summary import result_paths
 from confman_tui.storage.files.timeline_csv import TimelineWriter
 from confman_tui.storage.runs.latency_log import READ_LOG, WRITE_LOG, LatencyLog
 from confman_tui.storage.runs.run_folder import RunFolder
@@ -40,6 +42,8 @@ class RunFiles:
         epoch. ``on_write_error`` gets each error message, and may get "" when there is no error."""
         self._report_write_error = on_write_error
         self._output_dir = settings.output_dir
+        self._folder = folder
+        self._published_later = [] if name != stem else result_paths(settings.output_dir, settings.tier, name)
         self._is_step = name != stem
         self._published_timeline = path_of(settings.output_dir, settings.tier, stem, "timeline.csv")
         self._latency_logs: tuple[LatencyLog | None, LatencyLog | None] = (None, None)
@@ -69,19 +73,23 @@ class RunFiles:
                 log.append_interval(sample.start, sample.end, sample.combined(kinds).latencies)
 
     def close(self) -> None:
+        if self._folder is not None:
+            self._folder.restore()
         self._timeline_file = self.timeline.close()
         for log in filter(None, self._latency_logs):
             log.close()
         self.report_write_errors()
 
-    def publish(self, outcome: RunOutcome) -> RunOutcome:
-        """Put the finished files into the output folder, and return the outcome with their paths there."""
+    def publish(self, outcome: RunOutcome, notify: Callable[[str], None]) -> RunOutcome:
+        """Put the finished files into the output folder, and return the outcome with their paths there. The files
+        of others that the run would replace, now or with its result, are renamed, and ``notify`` gets one sentence."""
         self._report_write_error(outcome.file_error)
         targets = {} if self._is_step else {file: self._output_dir / file.name for file in outcome.files}
         if self._timeline_file is not None:
             targets[self._timeline_file] = self._published_timeline
         try:
-            return replace(outcome, files=publish(targets))
+            with publishing(self._output_dir, [*targets.values(), *self._published_later], notify):
+                return replace(outcome, files=publish(targets))
         except ResultsError as error:
             self._report_write_error(str(error))
             return replace(outcome, files=())

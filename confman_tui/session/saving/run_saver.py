@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from functools import partial
 from typing import Any, Protocol
 
 import msgspec
@@ -194,7 +195,8 @@ class RunSaver:
     ) -> RunSeries:
         """Save a series, or save it again after its results were corrected; returns it with the names of its files."""
         folder = self._series_folders.get(series.run_id)
-        writer = ResultWriter(settings, self._session.cluster_summary, self._report_error, folder, publishes)
+        warn = partial(self._session.notice, level=Level.WARNING)
+        writer = ResultWriter(settings, self._session.cluster_summary, self._report_error, warn, folder, publishes)
         return writer.write_series(series, **manifest_changes)
 
     def close_series_recording(self) -> None:

@@ -11,6 +11,7 @@ import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from math import inf
 
 from confman_tui.checks.failed_requests import Period, election_periods
@@ -75,6 +76,10 @@ from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.workloads.data.space import UNCONFIRMED_SHARE, QuotaSpace
 
 _SECONDS_WITH_RESETS_FOR_WARNING = 3
+
+
+def _warn(emit: Sink, clock: Clock, text: str) -> None:
+    emit(NoticeGiven(Level.WARNING, text, clock()))
 
 
 class ScenarioRun:
@@ -167,7 +172,7 @@ class ScenarioRun:
         # its files
         write_errors = WriteErrors(report_finding)
         self.report_write_error = write_errors.report
-        self.writer = ResultWriter(settings, cluster.summary, self.report_write_error)
+        self.writer = ResultWriter(settings, cluster.summary, self.report_write_error, partial(_warn, emit, clock))
         """The check for late writes keeps the writer after the run, so the writer must not keep the run in memory."""
         self.save = ResultSaver(self.writer, write_errors, stem, self._notify).save
         self._next_row = NextTimelineRow(cluster.monitor, clock())
@@ -346,6 +351,6 @@ class ScenarioRun:
                 self.cluster.node_reader.request_reading()
                 self.monitoring_overhead = self._monitor.monitoring_overhead().since(overhead_before)
             if self.outcome is not None:
-                self.outcome = files.publish(self.outcome)
+                self.outcome = files.publish(self.outcome, self.writer.notify)
         finally:
             files.remove_scratch()

@@ -3,11 +3,13 @@ variables, file keys, ``--help`` and ``--print-config`` are all derived from the
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
 
+from confman_tui.core.text.command_lines import program_name
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import scenarios
 from confman_tui.settings.command_table import AB, COMMANDS, EXPORT_FORMATS, HUNT, REPORT_FORMATS, CommandTraits
@@ -124,7 +126,7 @@ class Settings(
         return tuple(f"{name}={shown_variable(name, value)}" for name, value in self.launch_env)
 
     def to_redacted_dict(self) -> dict[str, Any]:
-        """Return the settings as plain JSON values, without secrets."""
+        """Return the settings as plain JSON values, without secrets. Of a command, only the program is named."""
         document: dict[str, Any] = {}
         for item in fields(self):
             if item.name in _NOT_STORED:
@@ -136,6 +138,8 @@ class Settings(
                 value = list(value)
             elif isinstance(value, Mapping):
                 value = dict(value)
+            elif isinstance(value, str) and item.name.endswith("_cmd"):
+                value = program_name(shlex.split(value))
             elif isinstance(value, str):
                 value = shown_setting(item.name.replace("_", "-"), value)
             document[item.name] = value

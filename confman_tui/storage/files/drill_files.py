@@ -149,6 +149,10 @@ def _rolling_restart_document(drill: DrillResult) -> dict[str, Any]:
     }
 
 
+def drill_paths(directory: Path, tier: str) -> tuple[Path, Path]:
+    return directory / f"{tier}-drill_rounds.csv", directory / f"{tier}-drill.json"
+
+
 def save_drill(
     drill: DrillResult, directory: Path, tier: str, cluster: Mapping[str, Any] | None = None
 ) -> tuple[Path, ...]:
@@ -159,12 +163,13 @@ def save_drill(
     csv_rows = []
     for row in rows:
         csv_rows.append({name: row[name] for name in _COLUMNS})
-    csv_path = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, csv_rows)
+    csv_path, json_path = drill_paths(directory, tier)
+    write_rows(csv_path, _COLUMNS, csv_rows)
 
     names = _node_names_of(drill)
     for row, round_ in zip(rows, drill.rounds, strict=True):
         row.update(_round_document_only_in_file(round_, names))
-    json_path = write_json(directory / f"{tier}-drill.json", document)
+    write_json(json_path, document)
     return csv_path, json_path
 
 

@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.text.command_lines import json_without_commands, without_commands
 from confman_tui.core.text.encoding import decode_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.formatting import to_json as to_json
@@ -50,7 +51,7 @@ def write_json(path: Path, document: Mapping[str, Any]) -> Path:
     tokens = json.JSONEncoder(indent=2, ensure_ascii=False, allow_nan=False).iterencode(document)
     with replacing(path) as stream:
         while portion := "".join(islice(tokens, _TOKENS_PER_WRITE)):
-            stream.write(portion)
+            stream.write(json_without_commands(portion))
         stream.write("\n")
     return path
 
@@ -60,7 +61,10 @@ def write_rows(path: Path, columns: Sequence[str], rows: Iterable[Mapping[str, A
     with replacing(path) as stream:
         writer = csv.DictWriter(stream, columns)
         writer.writeheader()
-        writer.writerows(rows)
+        for row in rows:
+            writer.writerow(
+                {name: without_commands(cell) if isinstance(cell, str) else cell for name, cell in row.items()}
+            )
     return path
 
 

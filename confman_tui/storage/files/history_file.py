@@ -14,6 +14,7 @@ import msgspec
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.periods import Period
+from confman_tui.core.text.command_lines import json_without_commands
 from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
@@ -86,7 +87,7 @@ def save_history(folder: Path, history: RunHistory) -> bool:
     header.observer_gaps = tuple(history.observer_gaps)
     header.stream_gaps = tuple(history.stream_gaps)
     with replacing(folder / HISTORY_FILE_NAME) as stream, gzip.GzipFile("", "wb", 1, stream.buffer) as file:
-        file.write(msgspec.json.encode(header) + b"\n")
+        file.write(json_without_commands(msgspec.json.encode(header).decode()).encode() + b"\n")
         for part in parts:
             left = part.saved * RECORD.size
             for chunk in log.parts[part.read_back, part.namespace]:

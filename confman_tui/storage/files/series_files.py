@@ -98,13 +98,16 @@ def _latency_slopes_document(series: RunSeries) -> dict[str, Any]:
     return slopes
 
 
+def series_paths(directory: Path, series: RunSeries) -> tuple[Path, Path]:
+    stem = "sweep" if series.kind is SeriesKind.ENTRIES else f"{series.scenarios[0]}_{series.kind}"
+    return directory / f"{series.tier}-{stem}.csv", directory / f"{series.tier}-{stem}.json"
+
+
 def save_series(
     series: RunSeries, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> RunSeries:
     """Write the CSV and JSON (by default to ``--output-dir``) and return the series with their paths added."""
-    stem = "sweep" if series.kind is SeriesKind.ENTRIES else f"{series.scenarios[0]}_{series.kind}"
-    directory = directory or settings.output_dir
-    table, whole = (directory / f"{series.tier}-{stem}.{kind}" for kind in ("csv", "json"))
+    table, whole = series_paths(directory or settings.output_dir, series)
     series = replace(series, files=tuple(dict.fromkeys((*series.files, str(table), str(whole)))))
     write_rows(table, _COLUMNS, _csv_rows(series))
     histograms = [

@@ -56,6 +56,12 @@ def json_document(
     return document
 
 
+def result_paths(directory: Path, tier: str, scenario: str) -> list[Path]:
+    """Return the files that `save_result` writes or removes."""
+    suffixes = ("elections.csv", "returns.csv", "verification.csv", "lost.csv", "reads.csv", "summary.json")
+    return [path_of(directory, tier, scenario, suffix) for suffix in suffixes]
+
+
 def save_result(
     result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any], directory: Path | None = None
 ) -> ScenarioResult:

@@ -20,6 +20,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.core.machine.held_file import HeldFile
 from confman_tui.elections.election import Election
 from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.measurement.generator_use import gauges_of
@@ -132,8 +133,10 @@ class TimelineWriter:
         self._columns = _columns(nodes)
         self._first_row_start: float | None = None
         self._stream: io.TextIOBase | None = None
+        self._held: HeldFile | None = None
         try:
             self._stream = self._partial_path.open("w", encoding="utf-8", newline="")
+            self._held = HeldFile(self._partial_path)
         except OSError as error:
             self._abort_on_error(error)
         self._write(self._columns)
@@ -210,6 +213,8 @@ class TimelineWriter:
     def discard(self) -> None:
         stream = self._stream
         self._stream = None
+        if self._held is not None:
+            self._held.release()
         with contextlib.suppress(OSError):
             if stream is not None:
                 stream.close()
@@ -219,11 +224,12 @@ class TimelineWriter:
     def close(self) -> Path | None:
         """Rename the file and return its path; None after a write error or if already closed."""
         stream = self._stream
-        if stream is None:
+        if stream is None or self._held is None:
             return None
         try:
             os.fsync(stream.fileno())
             stream.close()
+            self._held.put_back()
             self._partial_path.replace(self.path)
         except OSError as error:
             self._abort_on_error(error)

@@ -8,6 +8,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import TextIO
 
+from confman_tui.core.machine.held_file import HeldFile
 from confman_tui.measurement.histogram import HistogramLogWriter, histogram_of
 from confman_tui.storage.files.output_folder import os_error_text
 
@@ -23,8 +24,10 @@ class LatencyLog:
         self.write_error = ""
         self._started = started
         self._stream: TextIO | None = None
+        self._held: HeldFile | None = None
         try:
             self._stream = path.open("w", encoding="ascii")
+            self._held = HeldFile(path)
             self._write_header(self._stream)
         except OSError as error:
             self._abort_on_error(error)
@@ -60,6 +63,9 @@ class LatencyLog:
         try:
             if stream is not None:
                 stream.close()
+            held, self._held = self._held, None
+            if held is not None:
+                held.put_back()
         except OSError as error:
             self._abort_on_error(error)
 

@@ -14,7 +14,7 @@ from confman_tui.core.paths import RUNS_FOLDER as RUNS_FOLDER
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.results.manifest import Manifest
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
-from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
+from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 
 EVENT_LOG_NAME = "events.ndjson.gz"
 _MAX_ID_SUFFIX = 10_000
@@ -28,6 +28,7 @@ def id_for(started: float, scenario: str, tier: str = "") -> str:
 class RunFolder:
     def __init__(self, output_dir: Path, manifest: Manifest) -> None:
         """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
+        self._is_discarded = False
         parent = output_dir / RUNS_FOLDER
         try:
             ensure_output_folder(parent)
@@ -47,17 +48,28 @@ class RunFolder:
 
     def update(self, **changes: Any) -> None:
         """Change manifest fields atomically, preserving a label that the user set meanwhile. Raises ResultsError."""
+        self.restore()
         with contextlib.suppress(ResultsError):
             changes = {"label": read_manifest(self.path).label, **changes}
         changed = msgspec.structs.replace(self.manifest, **changes)
         write_manifest(self.path, changed)
         self.manifest = changed
 
+    def restore(self) -> Path:
+        """Return the folder's path, and make the folder again if somebody has removed it during the run. A run that was
+        complete stays removed, since the user may have meant it."""
+        if not (self.manifest.complete or self._is_discarded or (self.path / FILE_NAME).exists()):
+            with contextlib.suppress(OSError, ResultsError):  # writing the next file names the cause
+                ensure_output_folder(self.path)
+                write_manifest(self.path, self.manifest)
+        return self.path
+
     @property
     def removed(self) -> bool:
         return not self.path.exists()
 
     def discard(self) -> None:
+        self._is_discarded = True
         shutil.rmtree(self.path, ignore_errors=True)
 
 

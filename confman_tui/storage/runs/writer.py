@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
 from functools import partial
+from pathlib import Path
 from typing import Any, TypeVar
 
 from confman_tui.history.finding import Finding
@@ -13,11 +15,12 @@ from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.results.run_kind import RunKind
 from confman_tui.settings import Settings
-from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.files.drill_files import drill_paths, save_drill
 from confman_tui.storage.files.election_files import write_lost
-from confman_tui.storage.files.output_folder import reporting_errors
-from confman_tui.storage.files.series_files import save_series
-from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.files.output_folder import path_of, reporting_errors
+from confman_tui.storage.files.published import publishing
+from confman_tui.storage.files.series_files import save_series, series_paths
+from confman_tui.storage.files.summary import result_paths, save_result
 from confman_tui.storage.runs.run_folder import RunFolder
 
 _Parent = TypeVar("_Parent", DrillResult, RunSeries)
@@ -32,6 +35,8 @@ class ResultWriter:
     """Returns the cluster's present state for the JSON files."""
     report_error: Callable[[str], None]
     """Called with a sentence for each file that can't be written."""
+    notify: Callable[[str], None]
+    """Called with a sentence on the files of others that were renamed."""
     folder: RunFolder | None = None
     """None if the folder could not be created: results are then only published."""
     publishes: bool = True
@@ -54,10 +59,15 @@ class ResultWriter:
         start with ``step_stem``, write only the list of lost writes, so that an ordinary run's files are kept."""
         if not self.publishes:
             return result
-        with reporting_errors(self.report_error):
+        output_dir = self.settings.output_dir
+        if step_stem:
+            paths = [path_of(output_dir, result.tier, step_stem, "lost.csv")]
+        else:
+            paths = result_paths(output_dir, result.tier, result.name)
+        with reporting_errors(self.report_error), self.publishing(paths):
             if not step_stem:
                 return save_result(result, self.settings, self.cluster())
-            if lost := write_lost(self.settings.output_dir, result.tier, step_stem, result.verification):
+            if lost := write_lost(output_dir, result.tier, step_stem, result.verification):
                 return replace(result, files=(*result.files, str(lost)))
         return result
 
@@ -90,7 +100,8 @@ class ResultWriter:
             with reporting_errors(self.report_error):
                 folder.update(complete=True, metrics=with_verdict_of(folder.manifest.metrics, drill))
         if self.publishes:
-            with reporting_errors(self.report_error):
+            paths = drill_paths(self.settings.output_dir, self.settings.tier)
+            with reporting_errors(self.report_error), self.publishing(paths):
                 save_drill(drill, self.settings.output_dir, self.settings.tier, self.cluster())
         return drill
 
@@ -102,10 +113,16 @@ class ResultWriter:
                 metrics = series_run_metrics(series)
                 folder.update(complete=True, stopped_early=series.stopped_early, metrics=metrics, **manifest_changes)
         if self.publishes:
-            with reporting_errors(self.report_error):
+            with reporting_errors(self.report_error), self.publishing(series_paths(self.settings.output_dir, series)):
                 return save_series(series, self.settings, self.cluster())
         return series
 
     def _folder_unless_removed(self) -> RunFolder | None:
         folder = self.folder
-        return None if folder is None or (folder.manifest.complete and folder.removed) else folder
+        if folder is None or (folder.manifest.complete and folder.removed):
+            return None
+        folder.restore()
+        return folder
+
+    def publishing(self, paths: Iterable[Path]) -> AbstractContextManager[None]:
+        return publishing(self.settings.output_dir, paths, self.notify)
