@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import combinations
@@ -23,6 +23,8 @@ TIMEOUT_S = 2.0
 BALANCER_PROBES = 5
 """How many status requests are sent at once to find out whether an endpoint is a load balancer."""
 _LEADER_CHECK_AFTER_S = 0.5
+VerifyGuesses = Callable[[Sequence[str], str], Awaitable[Sequence[str]]]
+"""Takes guessed endpoints and a known one, and returns those that are nodes of its cluster. Sends no credentials."""
 
 
 class MixedClustersError(UsageError):
@@ -59,24 +61,74 @@ class _EndpointReport:
 
 
 async def read_membership(
-    client: ClusterClient, endpoints: Sequence[str], *, discover: bool = False, timeout_s: float = TIMEOUT_S
+    client: ClusterClient,
+    endpoints: Sequence[str],
+    *,
+    unverified: Collection[str] = (),
+    discover: VerifyGuesses | None = None,
+    timeout_s: float = TIMEOUT_S,
 ) -> Membership:
     """Read the membership from the most up-to-date endpoint, or assume that the endpoints are the members. ``discover``
     adds endpoints for members that the user did not list. Raise MixedClustersError if two endpoints belong to different
-    clusters or are the same member."""
+    clusters or are the same member.
+
+    The ``unverified`` endpoints are guesses that get no request here, and are left out if no member can be at them."""
     if not (isinstance(client.system, ListsMembers) or client.system.facts.is_plugin):
         return Membership.assumed(endpoints)
-    reports = await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in endpoints))
+    reports = await asyncio.gather(
+        *(_query_endpoint(client, url, timeout_s) for url in endpoints if url not in unverified)
+    )
+    if unverified:
+        reports = _with_possible_members(reports, endpoints, unverified)
     membership = _membership_from_reports(reports)
-    if not discover:
+    if discover is None:
         return membership
-    candidates = discoverable(membership) | _guess_urls_on_same_port(membership)
+    candidates = discoverable(membership)
+    guessed = _guess_urls_on_same_port(membership)
+    if guessed:
+        known = max(reports, key=_freshness_sort_key).endpoint
+        candidates |= {url: guessed[url] for url in await discover(list(guessed), known)}
     for report in await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in candidates)):
         member = candidates[report.endpoint]
         # An advertised URL counts even while its member is down, but not if something else responds there.
         if report.raft_id == member.raft_id or (report.status is None and member.client_urls):
             reports.append(report)
     return _membership_from_reports(reports)
+
+
+def _with_possible_members(
+    reports: Sequence[_EndpointReport], endpoints: Sequence[str], unverified: Collection[str]
+) -> list[_EndpointReport]:
+    """Add an empty report for each of the ``unverified`` endpoints that the member list, if any, does not exclude."""
+    listed = _membership_from_reports(reports) if any(report.member_list for report in reports) else None
+    possible = [
+        _EndpointReport(url, error=f"no status from {url}")
+        for url in unverified
+        if listed is None or _may_be_member(url, listed)
+    ]
+    return sorted([*reports, *possible], key=lambda report: endpoints.index(report.endpoint))
+
+
+def _may_be_member(url: str, membership: Membership) -> bool:
+    """Return whether a member that has no endpoint yet may be at this guessed one, which is on the others' host.
+
+    An etcd member advertises its port. Of a Consul server only the host is known, and of a Vault server nothing.
+    """
+    own_hosts = {host_of(url)}
+    for member in membership.members:
+        if member.endpoint:
+            own_hosts |= _hosts_of(member)
+    for member in membership.unlisted:
+        ports = {port_of(advertised) for advertised in filter(None, map(normalise, member.client_urls))}
+        is_on_host = membership.counted is not None or not own_hosts.isdisjoint(_hosts_of(member))
+        if is_on_host and (not ports or port_of(url) in ports):
+            return True
+    return False
+
+
+def _hosts_of(member: RaftMember) -> set[str]:
+    addresses = (*member.client_urls, member.address if "://" in member.address else f"http://{member.address}")
+    return {host_of(url) for url in filter(None, map(normalise, addresses))}
 
 
 def discoverable(membership: Membership) -> dict[str, RaftMember]:

@@ -61,6 +61,8 @@ class _NodeScraper:
         self._identity = auth_headers
         self._headers = {"Accept": "text/plain", "Accept-Encoding": "identity", "Connection": "close"}
         self.busy = False
+        self.is_node = False
+        """Whether the endpoint has responded to a poll as a node. Until then it may be anything, and gets no key."""
         self._clock = clock
         self._transport = LightTransport(tls)
         self._last_scrape_at = float("-inf")
@@ -114,7 +116,7 @@ class _NodeScraper:
         request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
         # A bare transport follows no redirects, and the key goes only to a node that asks for it.
         response = await self._transport.handle_async_request(request)
-        if response.status_code in (401, 403) and self._identity.keys() - self._headers.keys():
+        if response.status_code in (401, 403) and self.is_node and self._identity.keys() - self._headers.keys():
             self._headers = {**self._identity, **self._headers}
             return await self._fetch_metrics()
         if response.status_code == 429:
@@ -133,8 +135,10 @@ class _NodeScraper:
 async def highest_commit_count(
     nodes: Iterable[str], clock: Clock, tls: ssl.SSLContext, metrics: Metrics, auth_headers: Mapping[str, str]
 ) -> int | None:
-    """Scrape the nodes now, and return the highest count of committed entries; None if no node reports one."""
+    """Scrape the responding nodes now, and return the highest count of committed entries; None without any."""
     scrapers = [_NodeScraper(node, clock, tls, metrics, auth_headers) for node in nodes]
+    for scraper in scrapers:
+        scraper.is_node = True
     scrapes = await asyncio.gather(*(scraper.scrape(is_balancer=False) for scraper in scrapers))
     counts = [scrape.health.commits for scrape in scrapes if scrape.health is not None]
     return max((count for count in counts if count is not None), default=None)
@@ -173,6 +177,7 @@ class Scraper:
     def on_poll(self, node: str, poll_s: float, polling_fast: bool) -> None:
         """Schedule a due scrape of the polled node halfway to its next poll, unless a scrape is scheduled."""
         scraper = self._nodes[node]
+        scraper.is_node = True
         # The next opportunity may be as late as this one is early.
         is_due = self._clock() + poll_s >= scraper.next_scrape_at(polling_fast)
         if is_due and self._next_scrape_timer is None and not scraper.busy:
@@ -187,7 +192,9 @@ class Scraper:
             self._start(scraper, reports_failure=False)
 
     def scrape_all(self, nodes: Iterable[str]) -> None:
+        """Scrape these nodes, which respond to polls, at once."""
         for scraper in (self._nodes[node] for node in nodes):
+            scraper.is_node = True
             if scraper.has_metrics and not scraper.busy:
                 scraper.busy = True
                 self._start(scraper)

@@ -83,6 +83,11 @@ def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
     return None
 
 
+def ran_locustfile(run: ScenarioResult) -> bool:
+    """Return whether a locustfile made the load. Its writes are not recorded, so only the probe's are read back."""
+    return any(finding.check == LOCUSTFILE_CHECK for finding in run.findings)
+
+
 def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillResult]:
     """Return the objects that hold the result's counts: its runs or, for a drill, its load or the drill itself."""
     return [result.measured] if isinstance(result, DrillResult) else [*runs_in(result)]

@@ -152,6 +152,8 @@ async def _connect(session: Session, *, start_local: bool) -> ClusterConnection:
             session.notice(started.other_ports_text)
     else:
         found = await unless_stopped(find_cluster(session.settings), session.stops.activity, 0.0)
+    if found.left_out_text:
+        session.notice(found.left_out_text, Level.WARNING)
     settings = session.settings
     facts = SYSTEMS[found.access.system].facts
     promises_fresh_reads, _ = read_promise(facts, found.access.consistency)

@@ -46,6 +46,14 @@ class DataHash(NamedTuple):
     """Parses the body of a 200 response. Raises ValueError, KeyError or TypeError."""
 
 
+class PublicIdentity(NamedTuple):
+    """The request and parser for names of which the nodes of one cluster share at least one."""
+
+    request: HttpRequest
+    parse: Callable[[bytes], tuple[str, ...]]
+    """Parses the body of a 200 response. Raises ValueError or TypeError."""
+
+
 @dataclass(frozen=True, slots=True)
 class Signs:
     """The health checks that a system offers besides its status; None where it has no such check."""
@@ -62,6 +70,8 @@ class Signs:
     responds_otherwise: Sign | None = None
     has_leader: Sign | None = None
     """Fails if a member that denies its status says that it has no leader. It needs no valid token."""
+    public_identity: PublicIdentity | None = None
+    """Replaces `Status.identity` without credentials, if the status may need some."""
 
     @property
     def of_life(self) -> tuple[Sign, ...]:

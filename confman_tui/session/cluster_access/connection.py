@@ -222,7 +222,9 @@ class ClusterConnection(MonitoredCluster):
     def on_view(self, view: ClusterView) -> None:
         """React to a new view of the cluster: redirect the load, and check the quota."""
         self._pause_probe_while_full()
-        nodes = self._nodes_in_assignment_order
+        # With --routing, the users also try nodes that are down. But a guessed endpoint may be anything.
+        unknown = {node.node for node in view.nodes if node.last_answer is None} & set(self.found.guesses.unverified)
+        nodes = tuple(node for node in self._nodes_in_assignment_order if node not in unknown)
         aliases = self.monitor.view_machine.names.aliases
         self.node_reader.record_view(view, aliases)
         self._own_nodes.record_view(view)

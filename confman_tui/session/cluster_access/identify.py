@@ -7,6 +7,9 @@ that this program has started.
 
 from __future__ import annotations
 
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from ssl import SSLContext
@@ -14,14 +17,17 @@ from ssl import SSLContext
 from confman_tui.clients.addresses import check_resolves, default_nodes, parse_node, parse_nodes
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.detection import DetectedSystem, find_system
+from confman_tui.clients.discovery.guesses import NO_GUESSES, SortedGuesses, sort_guesses
 from confman_tui.clients.discovery.protocols import EtcdProtocolSupport, etcd_protocols
 from confman_tui.clients.tls import TlsOptions, context_for, make_context
 from confman_tui.cluster.discovery import TIMEOUT_S, read_membership
 from confman_tui.cluster.membership import Membership
 from confman_tui.core import event_loop
+from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.secret import NO_SECRET, Secret
 from confman_tui.core.sizes import format_size
+from confman_tui.core.text.numbers import name_list
 from confman_tui.session.cluster_access.connect_errors import reject_unusable_endpoints
 from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup, try_reads
 from confman_tui.settings import Settings
@@ -33,6 +39,8 @@ from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import GRPC, HTTP, Access, Account, System
 from confman_tui.systems.members import ListsMembers
 from confman_tui.systems.registry import reference
+
+_SORT_AGAIN_AFTER_S = 0.25
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,10 +55,19 @@ class IdentifiedCluster:
     """The cluster's members, whose endpoints are ``nodes``; None if the system does not list its members."""
     offers_grpc: bool = False
     """Whether gRPC is available to workloads that prefer it, even if ``access`` names another protocol."""
+    guesses: SortedGuesses = NO_GUESSES
+    """What the endpoints that the user did not name have turned out to be. ``nodes`` lacks the foreign ones."""
 
     def access_for(self, workload: Workload) -> Access:
         """Return ``access``, switched to gRPC if the workload prefers gRPC and the cluster offers it."""
         return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
+
+    @property
+    def left_out_text(self) -> str:
+        """A sentence on the guessed endpoints at which something else responds; empty without any."""
+        if not self.guesses.foreign:
+            return ""
+        return f"left out {name_list(self.guesses.foreign)}: what responds there is no node of this cluster"
 
     @property
     def title(self) -> str:
@@ -72,7 +89,7 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
     """
     host = settings.host
     is_default = settings.host == BY_NAME["host"].default
-    given = settings.host_given or not is_default
+    given = _is_host_named(settings)
     facts = None if settings.system == AUTO else configured_system(settings.system, settings).facts
     if settings.nodes is not None:
         nodes = parse_nodes(settings.nodes)
@@ -88,6 +105,10 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
             f"--host {host} is not among --nodes {','.join(nodes)}: name it there too, or leave --host out"
         )
     return nodes
+
+
+def _is_host_named(settings: Settings) -> bool:
+    return settings.host_given or settings.host != BY_NAME["host"].default
 
 
 def api_key_for(system: System, settings: Settings) -> Secret:
@@ -110,13 +131,63 @@ async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> Ident
     new_client = partial(
         ClusterClient, api_key_for(system, settings), nodes=cluster.nodes, tls=tls, timeout_s=timeout_s, light=light
     )
+    unverified = [node for node in cluster.nodes if node in cluster.guesses.unverified]
+    trusted = tuple(node for node in cluster.nodes if node not in unverified)
+
+    async def verified_among(guessed: Sequence[str], known: str) -> list[str]:
+        guesses = await sort_guesses([known, *guessed], known, cluster.access, tls)
+        return [node for node in guessed if node not in guesses.not_verified]
+
     async with new_client(access=cluster.access) as client:
-        detected = await run_setup(client, cluster.nodes, settings)
-        membership = await read_membership(client, cluster.nodes, discover=settings.discover, timeout_s=timeout_s)
+        detected = await run_setup(client, trusted, settings)
+        membership = await read_membership(
+            client,
+            cluster.nodes,
+            unverified=unverified,
+            discover=verified_among if settings.discover else None,
+            timeout_s=timeout_s,
+        )
         access = replace(cluster.access, system=reference(cluster.access.system, detected), account=client.account)
     async with new_client(access=access) as client:
-        access = replace(access, system=reference(access.system, await try_reads(client, cluster.nodes, timeout_s)))
+        access = replace(access, system=reference(access.system, await try_reads(client, trusted, timeout_s)))
     return replace(cluster, nodes=membership.endpoints, membership=membership, access=access)
+
+
+async def _deciding_nodes(nodes: tuple[str, ...], named: str | None, tls: SSLContext) -> tuple[str, ...]:
+    """Return the nodes that show which system it is. A guessed one does so only if the ``named`` one does not."""
+    if named is not None:
+        with suppress(ClusterError):
+            if await find_system((named,), tls) is not None:
+                return (named,)
+    return nodes
+
+
+async def _without_foreign_guesses(
+    cluster: IdentifiedCluster, named: str | None, tls: SSLContext, settings: Settings
+) -> IdentifiedCluster:
+    """Leave out the guessed endpoints that are no nodes of the cluster. If that is all of them, they stay unverified,
+    so that the polls can tell the user what responds there.
+
+    A plug-in's setup must run before anything is written, and needs credentials. So for a plug-in, a command that
+    writes waits for a verified node, and raises ClusterError without one.
+    """
+    facts = SYSTEMS[cluster.access.system].facts
+    needs_node = facts.is_plugin and not settings.traits.only_monitors
+    deadline = now() + settings.wait_s
+    guesses = await sort_guesses(cluster.nodes, named, cluster.access, tls)
+    while needs_node and guesses.unverified and len(guesses.not_verified) == len(cluster.nodes) and now() < deadline:
+        await asyncio.sleep(_SORT_AGAIN_AFTER_S)
+        guesses = await sort_guesses(cluster.nodes, named, cluster.access, tls)
+
+    nodes = tuple(node for node in cluster.nodes if node not in guesses.foreign)
+    if (needs_node and len(guesses.not_verified) == len(cluster.nodes)) or (facts.is_plugin and not nodes):
+        where = name_list(cluster.nodes)
+        raise ClusterError(
+            f"nothing responds as {facts.title} without credentials at {where}: name the nodes with --nodes"
+        )
+    if not nodes:
+        return replace(cluster, guesses=SortedGuesses(unverified=cluster.nodes))
+    return replace(cluster, nodes=nodes, guesses=guesses)
 
 
 async def _detect_system(
@@ -176,7 +247,11 @@ async def find_cluster(settings: Settings, local_nodes: tuple[str, ...] = ()) ->
         configured_system(settings.system, settings) if settings.system != AUTO else CONFMAN if local_nodes else None
     )
     tls = context_for(nodes, TlsOptions.of(settings))
-    found, served = await _detect_system(settings, nodes, tls, known, is_local_cluster=bool(local_nodes))
+    are_guessed = settings.nodes is None and not local_nodes
+    named = parse_node(settings.host) if are_guessed and _is_host_named(settings) else None
+    named = named if named in nodes else None  # the default, given with a plug-in that has other ports
+    deciding = nodes if known is not None else await _deciding_nodes(nodes, named, tls)
+    found, served = await _detect_system(settings, deciding, tls, known, is_local_cluster=bool(local_nodes))
     system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
     system = configured_system(SYSTEMS.reference_to(system), settings)
     _reject_unsupported_settings(settings, system, is_local_cluster=bool(local_nodes))
@@ -190,6 +265,8 @@ async def find_cluster(settings: Settings, local_nodes: tuple[str, ...] = ()) ->
         assumed=found is None and known in (None, ETCD) and not local_nodes,
         offers_grpc=system is ETCD and settings.protocol != HTTP and GRPC not in served.unsupported,
     )
+    if are_guessed:
+        cluster = await _without_foreign_guesses(cluster, named, tls, settings)
     listed = await _with_members(cluster, settings)
     return await _with_common_protocol(cluster, listed, served, settings) if system is ETCD else listed
 

@@ -52,7 +52,7 @@ async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Setti
     sealed Vault. A command that only monitors then tries more connections to that endpoint.
     """
     system, writing = client.system, not settings.traits.only_monitors
-    if not isinstance(system, PluginSystem) or not system.guard.supports("setup"):
+    if not (nodes and isinstance(system, PluginSystem) and system.guard.supports("setup")):
         return {}
     deadline, unavailable = now() + settings.wait_s, False
     while True:

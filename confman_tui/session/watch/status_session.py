@@ -13,6 +13,7 @@ from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster, start_and_identify
 from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
+from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings import Settings
 
 if TYPE_CHECKING:
@@ -53,6 +54,8 @@ class StatusSession:
             processes, found, self.settings = await start_and_identify(self._make_local_cluster, self.settings, stop)
         else:
             found = await unless_stopped(find_cluster(self.settings), stop, 0.0)
+        if found.left_out_text:
+            self._emit(NoticeGiven(Level.WARNING, found.left_out_text, self.clock()))
         self._cluster = self._cluster_class(self.settings, found, processes, self._emit, stop, self.clock)
         try:
             await self._cluster.start()

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from confman_tui.systems.interface import HttpRequest, line
 from confman_tui.systems.members import MemberList, RaftMember
-from confman_tui.systems.signs import Sign, Signs
+from confman_tui.systems.signs import PublicIdentity, Sign, Signs
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
 SERIES: Final = HealthSeries(
@@ -57,5 +57,8 @@ SIGNS: Final = Signs(
     ),
     responds=Sign(HttpRequest("GET", "/v1/status/leader"), lambda code, body: code == 200 and body.startswith(b'"')),
     members_in_status=_servers_in_status,
+    public_identity=PublicIdentity(
+        HttpRequest("GET", "/v1/status/peers"), lambda body: tuple(map(line, json.loads(body)))
+    ),
 )
 """Consul's read-only health checks."""

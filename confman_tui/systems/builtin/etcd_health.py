@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final
 
-from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
+from confman_tui.systems.interface import ACCEPT_HEADERS, JSON_HEADERS, HttpRequest, line
 from confman_tui.systems.signs import DataHash, HashResponse, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
@@ -91,17 +91,23 @@ def _parse_hash(body: bytes) -> HashResponse:
     )
 
 
+_ANONYMOUS_HEADERS: Final = ACCEPT_HEADERS
+"""etcd knows a request of its gateway by the header Accept. Without it, and with client certificates, it takes the
+common name of its own certificate for the user, and logs an error if there is no such user."""
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
 """The body of a request that counts the unused key ``bench-health-check``."""
 _COUNT_UNUSED_KEY_LOCALLY: Final = _COUNT_UNUSED_KEY.removesuffix(b"}") + b',"serializable":true}'
 SIGNS: Final = Signs(
-    serves=Sign(HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, JSON_HEADERS), _quorum_read_succeeded),
+    serves=Sign(
+        HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _ANONYMOUS_HEADERS | JSON_HEADERS),
+        _quorum_read_succeeded,
+    ),
     serves_without_status=Sign(HttpRequest("GET", "/health"), _health_endpoint_passed),
     responds=Sign(HttpRequest("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
     # From 3.6 on, /version reads the database. The member list does not, but needs a free stream of the gateway.
     responds_otherwise=Sign(MEMBERS_REQUEST, _lists_members),
     has_leader=Sign(
-        HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY_LOCALLY, REQUIRE_LEADER_HEADERS),
+        HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY_LOCALLY, _ANONYMOUS_HEADERS | REQUIRE_LEADER_HEADERS),
         lambda code, body: b"etcdserver: no leader" not in body,
     ),
     data_hash=DataHash(
