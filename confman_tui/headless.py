@@ -15,7 +15,7 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
@@ -67,9 +67,6 @@ if TYPE_CHECKING:
     from confman_tui.hunt.result import HuntResult
     from confman_tui.hunt.search.plan import HuntPlan
     from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
-
-
-_Result = TypeVar("_Result")
 
 
 def _measurement_printer(settings: Settings) -> Printer:
@@ -362,8 +359,8 @@ def run_hunt(plan: HuntPlan, make_local_cluster: MakeLocalCluster, printer: Prin
     return _run_until_signal(runner, output, "the result so far", lambda result: report_hunt(plan, result, output))
 
 
-def _run_until_signal(
-    runner: StoppableRunner[_Result], printer: Printer, what_is_kept: str, report: Callable[[_Result], CommandResult]
+def _run_until_signal[Result](
+    runner: StoppableRunner[Result], printer: Printer, what_is_kept: str, report: Callable[[Result], CommandResult]
 ) -> int:
     def stop(name: str) -> None:
         runner.stop(interrupted=True)

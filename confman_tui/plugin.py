@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Generator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
-from typing import Any, TypeVar
+from typing import Any
 
 __all__ = [
     "FollowerContact",
@@ -61,8 +61,7 @@ class Response:
         return json.loads(self.body)
 
 
-_T = TypeVar("_T")
-Steps = Generator[Request, Response, _T]
+type Steps[T] = Generator[Request, Response, T]
 """The type of a method that yields requests, receives their responses and returns a result."""
 
 

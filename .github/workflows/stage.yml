@@ -17,14 +17,13 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-      # .ci/run takes the last as python3, and the others for the stages `newest` and `ubuntu`. There is no
+      # .ci/run takes the last as python3, and the other for the stage `newest`. There is no
       # `cache: pip`, because root's pip does not use the runner's cache folder.
       - uses: actions/setup-python@v7
         with:
           python-version: |
             3.15
-            3.12
-            3.11
+            3.14
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

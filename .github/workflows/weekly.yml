@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [slow, lowest, newest, ubuntu]
+        stage: [slow, lowest, newest]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
@@ -27,8 +27,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-python@v7
         with:
-          # On arm64, gevent has no wheel for 3.11.
-          python-version: "3.13"
+          python-version-file: .python-version
       - run: python -m pip install -q -c .ci/constraints.txt -e '.[dev]'
       - run: confman-tui --demo --headless --scenario write-1u --duration 2 --output-dir "$RUNNER_TEMP/results"
       - run: pytest -q

@@ -43,7 +43,7 @@ def run_the_same(a: Path, b: Path) -> bool:
     """Return whether two files or folders are the same one, or copies that are known to load nothing that differs."""
     try:
         return _run_the_same(a, b, frozenset())
-    except (OSError, ValueError, RuntimeError):  # unreadable, empty, or a loop of links
+    except OSError, ValueError, RuntimeError:  # unreadable, empty, or a loop of links
         return False
 
 

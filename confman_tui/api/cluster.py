@@ -170,7 +170,7 @@ class Cluster:
                 with io.FileIO(os.dup(self._process.stdout.fileno())) as replies:
                     self._process.send(request)
                     reply: CommandReply = next(pipes.receive_all(replies.fileno(), CommandReply))
-            except (StopIteration, BrokenPipeError):
+            except StopIteration, BrokenPipeError:
                 self.close()
                 text = f"the process that runs the commands has ended: {self._process.exit_status_text()}"
                 reply = CommandReply(errors.EXIT_CRASH, text)

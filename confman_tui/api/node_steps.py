@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Coroutine
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.cluster.states import ClusterView, NodeState
@@ -26,7 +26,6 @@ from confman_tui.settings.command_table import STATUS
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.wording.finding_text import statement_text
 
-_T = TypeVar("_T")
 Step = Callable[[ClusterConnection, Settings, str], Coroutine[Any, Any, str]]
 """Takes the cluster, the settings and the caller's name for a node; returns the node's URL."""
 
@@ -50,7 +49,7 @@ class NodeSteps:
         if self._loop is not None:
             self._wait_for(self._cancel_step_and_close())
 
-    def _wait_for(self, work: Coroutine[Any, Any, _T]) -> _T:
+    def _wait_for[T](self, work: Coroutine[Any, Any, T]) -> T:
         if self._loop is None:
             self._loop = asyncio.new_event_loop()
             self._loop.set_exception_handler(report_error_of_callback)

@@ -5,17 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from confman_tui.core.errors import EXIT_OK
 
-_T = TypeVar("_T")
 
-
-class _ByName(dict[str, _T]):
+class _ByName[T](dict[str, T]):
     """Results by their full name. A short name, as `_short_name` gives it, will do if only one result has it."""
 
-    def __missing__(self, name: str) -> _T:
+    def __missing__(self, name: str) -> T:
         wanted = "".join(name.split())
         found = [one for full, one in self.items() if wanted in ("".join(full.split()), self._short_name(full))]
         if len(found) != 1:

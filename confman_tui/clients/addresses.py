@@ -146,7 +146,7 @@ def check_resolves(node: str) -> None:
     host = host_of(node)
     try:
         socket.getaddrinfo(host, port_of(node), type=socket.SOCK_STREAM)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         raise UsageError(f"the host {_quote_for_display(host)} of {node} does not resolve to an address") from None
 
 

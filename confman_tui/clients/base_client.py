@@ -5,7 +5,7 @@ from __future__ import annotations
 import ssl
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, contextmanager
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 import httpx
 
@@ -34,8 +34,6 @@ from confman_tui.systems.interface import (
     System,
 )
 from confman_tui.systems.plugins.adapter import PluginSystem
-
-_T = TypeVar("_T")
 
 
 class BaseClient:
@@ -127,15 +125,15 @@ class BaseClient:
             raise unknown_system_error(response, self.system)
         raise self._error_from_response(response)
 
-    async def run_plugin_method(
+    async def run_plugin_method[T](
         self,
         node: str,
         method: str,
-        convert: Callable[[Any], _T],
+        convert: Callable[[Any], T],
         *arguments: object,
         limit: int = bounds.MAX_HEALTH_BYTES,
         on_request: Callable[[HttpRequest], None] = lambda request: None,
-    ) -> _T:
+    ) -> T:
         """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
         assert isinstance(self.system, PluginSystem)
         steps = self.system.guard.steps(method, convert, *arguments)
@@ -146,7 +144,7 @@ class BaseClient:
                 response = await self._request(node, step.request, missing_ok=True, limit=limit)
                 step = steps.send(Response(response.status, response.body))
         except StopIteration as end:
-            result: _T = end.value
+            result: T = end.value
             return result
 
     async def stream_lines(
@@ -175,7 +173,7 @@ class BaseClient:
     @asynccontextmanager
     async def _stream(
         self, node: str, request: HttpRequest, max_bytes: int
-    ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
+    ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes] | None]]:
         """Yield (response, iterator over its body's blocks or None if not found), holding one ``concurrency`` slot."""
         with self._translate_transport_errors(node):
             async with self._sender.stream(node, request, max_bytes) as (opened, blocks):
@@ -187,7 +185,7 @@ class BaseClient:
                 else:
                     yield opened, blocks
 
-    async def _stream_list(self, node: str, listing: Listing[_T], max_bytes: int) -> AsyncGenerator[_T, None]:
+    async def _stream_list[T](self, node: str, listing: Listing[T], max_bytes: int) -> AsyncGenerator[T]:
         first, any_item = b"", False
         while listing.request is not None:
             async with self._stream(node, listing.request, max_bytes) as (opened, blocks):
@@ -212,8 +210,8 @@ class BaseClient:
                         NodeResponse(opened.node, 200, first, opened.redirected, outcome), self.system
                     ) from None
 
-    async def _collect_list(self, node: str, listing: Listing[_T], max_items: int | None = None) -> list[_T]:
-        made: list[_T] = []
+    async def _collect_list[T](self, node: str, listing: Listing[T], max_items: int | None = None) -> list[T]:
+        made: list[T] = []
         async with aclosing(self._stream_list(node, listing, bounds.MAX_BUFFERED_BYTES)) as items:
             async for item in items:
                 if len(made) >= bounds.MAX_BUFFERED_ITEMS:

@@ -150,7 +150,7 @@ class ClusterClient(BaseClient):
 
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
-    ) -> AsyncGenerator[Entry, None]:
+    ) -> AsyncGenerator[Entry]:
         """Stream a namespace's key-value pairs, or only its keys if ``values`` is false. Counts as one request towards
         ``concurrency`` until it ends. With ``local``, a follower must serve its own data, however stale."""
         listing = self.system.entries(namespace, values=values)

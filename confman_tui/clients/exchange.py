@@ -278,7 +278,7 @@ class RequestSender:
         """Yield the body in blocks. Only time spent waiting for the node counts towards the timeout."""
         time = asyncio.get_running_loop().time
         left, size, block = self._timeout_s, 0, bytearray()
-        async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
+        async with aclosing(cast(AsyncGenerator[bytes], opened.response.aiter_raw())) as chunks:
             while True:
                 began = time()
                 async with asyncio.timeout(max(0.0, left)):
@@ -302,7 +302,7 @@ class RequestSender:
 
 async def _read_lines(opened: OpenResponse, limit: int) -> AsyncGenerator[bytes]:
     pending = bytearray()
-    async with aclosing(cast(AsyncGenerator[bytes, None], opened.response.aiter_raw())) as chunks:
+    async with aclosing(cast(AsyncGenerator[bytes], opened.response.aiter_raw())) as chunks:
         async for chunk in chunks:
             pending += chunk
             if b"\n" in chunk:

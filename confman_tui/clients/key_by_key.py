@@ -95,7 +95,7 @@ class KeyByKeyClient(ClusterClient):
 
     async def each_entry(
         self, node: str, namespace: str, *, values: bool = True, local: bool = False
-    ) -> AsyncGenerator[Entry, None]:
+    ) -> AsyncGenerator[Entry]:
         for key in await self._list_keys(node, namespace):
             if entry := await self.get_entry(node, namespace, key) if values else Entry(namespace, key, ""):
                 yield entry

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate
 
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import sleep_or_until_set, start_task
-
-T = TypeVar("T")
-_P = ParamSpec("_P")
 
 LeaderGetter = Callable[[], str | None]
 ProgressCallback = Callable[[int, int], None]
@@ -67,8 +64,8 @@ class LeaderRequests:
         if at - self._stopped_at >= self._continue_after_stop_s + grace_s:
             raise StoppedError
 
-    async def run_on_leader(
-        self, action: Callable[Concatenate[str, _P], Awaitable[T]], *arguments: _P.args, **keywords: _P.kwargs
+    async def run_on_leader[**P, T](
+        self, action: Callable[Concatenate[str, P], Awaitable[T]], *arguments: P.args, **keywords: P.kwargs
     ) -> T:
         """Call ``action(leader, ...)``, retrying through elections. Raise StoppedError or ClusterError."""
         loop = asyncio.get_running_loop()
@@ -90,7 +87,7 @@ class LeaderRequests:
             await self._sleep_unless_stopped(pause)
             pause = min(2 * pause, _MAX_BACKOFF_S)
 
-    async def _run_while_leader(self, action: Awaitable[T], leader: str) -> T:
+    async def _run_while_leader[T](self, action: Awaitable[T], leader: str) -> T:
         """Run the action, but abandon it after a stop or a leader change: a paused leader never responds."""
         task = _start_awaited(action)
         try:
@@ -118,7 +115,7 @@ class LeaderRequests:
         else:
             await sleep_or_until_set(seconds, self._stop)
 
-    async def for_each(self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
+    async def for_each[T](self, items: Iterable[T], work: Callable[[T], Awaitable[None]], concurrency: int) -> None:
         """Do ``work`` for each item, up to ``concurrency`` at a time. The first error cancels all and is raised.
 
         After a stop, work in progress gets a moment to finish, so that its outcome is known; then raises StoppedError.
@@ -163,7 +160,7 @@ class LeaderRequests:
                 task.cancel()
 
 
-def _start_awaited(work: Awaitable[T]) -> asyncio.Future[T]:
+def _start_awaited[T](work: Awaitable[T]) -> asyncio.Future[T]:
     """Start work whose result or exception the caller passes on, unless it gives the work up."""
     future = asyncio.ensure_future(
         work
@@ -172,7 +169,7 @@ def _start_awaited(work: Awaitable[T]) -> asyncio.Future[T]:
     return future
 
 
-async def unless_stopped(work: Awaitable[T], stop: asyncio.Event, grace_s: float = STOP_GRACE_S) -> T:
+async def unless_stopped[T](work: Awaitable[T], stop: asyncio.Event, grace_s: float = STOP_GRACE_S) -> T:
     """Await ``work``; if it still runs ``grace_s`` seconds after ``stop`` is set, cancel it and raise StoppedError."""
     task = _start_awaited(work)
     stopped: asyncio.Future[Any] = start_task(stop.wait())

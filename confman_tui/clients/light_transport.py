@@ -9,7 +9,7 @@ import asyncio
 import ssl
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 import httptools
 import httpx
@@ -25,7 +25,6 @@ _FIRST_ATTEMPT_S: Final = 1.0
 """How long each of a host's several addresses may stay silent at first, before the next one is tried."""
 
 Origin = tuple[str, str, int]
-_P = TypeVar("_P", bound=asyncio.Protocol)
 
 
 def origin_of(url: httpx.URL) -> Origin:
@@ -177,7 +176,9 @@ class LightTransport(httpx.AsyncBaseTransport):
             idle.append(connection)
         return response
 
-    async def _connect(self, request: httpx.Request, protocol: Callable[[], _P], tls: ssl.SSLContext) -> _P:
+    async def _connect[P: asyncio.Protocol](
+        self, request: httpx.Request, protocol: Callable[[], P], tls: ssl.SSLContext
+    ) -> P:
         try:
             async with asyncio.timeout(request.extensions.get("timeout", {}).get("connect")):
                 return await self._connect_to_any_address(origin_of(request.url), protocol, tls)
@@ -186,7 +187,9 @@ class LightTransport(httpx.AsyncBaseTransport):
         except OSError as error:
             raise httpx.ConnectError(str(error)) from error
 
-    async def _connect_to_any_address(self, node: Origin, protocol: Callable[[], _P], tls: ssl.SSLContext) -> _P:
+    async def _connect_to_any_address[P: asyncio.Protocol](
+        self, node: Origin, protocol: Callable[[], P], tls: ssl.SSLContext
+    ) -> P:
         """Try the host's addresses in turn. One that is silent at first gets the remaining time after the others."""
         loop = asyncio.get_running_loop()
         scheme, host, port = node

@@ -36,7 +36,7 @@ def retry_after_s(header: str) -> float:
     except ValueError:
         try:
             seconds = parsedate_to_datetime(header).timestamp() - time.time()
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             return 0.0
     return min(seconds, MAX_RETRY_AFTER_S) if seconds > 0 else 0.0
 

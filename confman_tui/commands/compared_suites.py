@@ -86,7 +86,7 @@ def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultP
         if own is None:
             return None
         compared = compare_with_earlier(store, suites, own.id)
-    except (UsageError, OSError):
+    except UsageError, OSError:
         return None
     if len({run.manifest.cluster.name for run in compared.runs}) > 1:
         return None

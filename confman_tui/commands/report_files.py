@@ -13,7 +13,6 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TypeVar
 
 from confman_tui.ab.json_file import saved_experiment
 from confman_tui.ab.model import Experiment
@@ -60,7 +59,6 @@ MARKDOWN = "markdown"
 JUNIT = "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
-_Parent = TypeVar("_Parent", Experiment, Hunt)
 
 
 def report_text(
@@ -173,9 +171,9 @@ def render_pages(pages: Sequence[ResultPage], format: str, *, title: str = "", v
     return render_html(pages, title)
 
 
-def _read_if_named_alone(
-    runs: Sequence[StoredRun], read: Callable[[StoredRun], _Parent | None], noun: str
-) -> _Parent | None:
+def _read_if_named_alone[Parent: (Experiment, Hunt)](
+    runs: Sequence[StoredRun], read: Callable[[StoredRun], Parent | None], noun: str
+) -> Parent | None:
     """Return the experiment or hunt that ``read`` finds in a run; raise UsageError if there are runs beside it."""
     for run in runs:
         parent = read(run)

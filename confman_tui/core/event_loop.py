@@ -8,7 +8,7 @@ import os
 import traceback
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from concurrent.futures import Future
-from typing import Any, TypeVar, TypeVarTuple
+from typing import Any
 
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.core.supervision import (
@@ -26,20 +26,18 @@ with contextlib.suppress(ImportError):  # not every system has a build of it
     _new_loop = uvloop.new_event_loop
 
 try:
-    getattr(os, "process_cpu_count", os.cpu_count)()
+    os.process_cpu_count()
 except OSError:
-    # From Python 3.13 on, every loop's pool of threads asks for it, and fails where the kernel refuses.
+    # Every loop's pool of threads asks for it, and fails where the kernel refuses.
     vars(os)["process_cpu_count"] = os.cpu_count
 
 DAEMON_THREAD_NAME = "may-hang"
 
-_Result = TypeVar("_Result")
-_Arguments = TypeVarTuple("_Arguments")
 _running_tasks: set[asyncio.Task[Any]] = set()
 """A loop holds its tasks only weakly."""
 
 
-def run(main: Coroutine[Any, Any, _Result]) -> _Result:
+def run[Result](main: Coroutine[Any, Any, Result]) -> Result:
     """Run like `asyncio.run`, but on uvloop if available, so that polls and probes take less CPU from the load."""
     with asyncio.Runner(loop_factory=_new_loop) as runner:
         runner.get_loop().set_exception_handler(report_error_of_callback)
@@ -66,12 +64,12 @@ def _is_write_to_closed_socket(error: BaseException | None) -> bool:
     return all(frame.filename.startswith("uvloop") for frame in traceback.extract_tb(error.__traceback__))
 
 
-def start_task(
-    work: Coroutine[Any, Any, _Result], *, name: str | None = None, caller_handles: tuple[type[Exception], ...] = ()
-) -> asyncio.Task[_Result]:
+def start_task[Result](
+    work: Coroutine[Any, Any, Result], *, name: str | None = None, caller_handles: tuple[type[Exception], ...] = ()
+) -> asyncio.Task[Result]:
     """Start a supervised task. Any exception is unexpected, unless the caller takes it from the task."""
 
-    def on_done(task: asyncio.Task[_Result]) -> None:
+    def on_done(task: asyncio.Task[Result]) -> None:
         _running_tasks.discard(task)
         error = None if task.cancelled() else task.exception()
         if isinstance(error, Exception) and not isinstance(error, caller_handles):
@@ -100,9 +98,9 @@ def supervising(on_error: Callable[[BaseException], object]) -> Iterator[None]:
         deliver()
 
 
-async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = DAEMON_THREAD_NAME) -> _Result:
+async def in_daemon_thread[Result](work: Callable[[], Result], thread_name: str = DAEMON_THREAD_NAME) -> Result:
     """Run a slow call like `asyncio.to_thread`, but never wait for it after a cancellation or at the program's exit."""
-    ended: Future[_Result] = Future()
+    ended: Future[Result] = Future()
     ended.set_running_or_notify_cancel()
 
     def do() -> None:
@@ -115,12 +113,12 @@ async def in_daemon_thread(work: Callable[[], _Result], thread_name: str = DAEMO
     return await asyncio.wrap_future(ended)
 
 
-def threadsafe(callback: Callable[[*_Arguments], object]) -> Callable[[*_Arguments], None]:
+def threadsafe[*Arguments](callback: Callable[[*Arguments], object]) -> Callable[[*Arguments], None]:
     """Return a function with which any thread can schedule ``callback`` on the loop that is running now. Calls are
     dropped once the loop is closed, as it is when the user quits at once."""
     loop = asyncio.get_running_loop()
 
-    def schedule(*arguments: *_Arguments) -> None:
+    def schedule(*arguments: *Arguments) -> None:
         with contextlib.suppress(RuntimeError):
             loop.call_soon_threadsafe(callback, *arguments)
 
@@ -133,7 +131,7 @@ async def sleep_or_until_set(seconds: float, event: asyncio.Event) -> None:
             await event.wait()
 
 
-async def successes_of(attempts: Iterable[Coroutine[Any, Any, _Result]]) -> list[_Result]:
+async def successes_of[Result](attempts: Iterable[Coroutine[Any, Any, Result]]) -> list[Result]:
     """Make all attempts at once, and return the results of those that did not fail."""
     tasks = [start_task(attempt, caller_handles=(ConfmanTuiError,)) for attempt in attempts]
     outcomes = await asyncio.gather(*tasks, return_exceptions=True)

@@ -6,13 +6,10 @@ import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-_MAX_FROZEN_BY_PYTHON = 1_500
-"""Python 3.12 counts its immortal objects as frozen, about 400. `gc.freeze` takes many thousands in any program."""
-
 
 def are_objects_frozen() -> bool:
     """Return whether `gc.freeze` is in effect."""
-    return gc.get_freeze_count() > _MAX_FROZEN_BY_PYTHON
+    return gc.get_freeze_count() > 0
 
 
 @contextmanager

@@ -23,7 +23,7 @@ def _exists(reference: str) -> bool:
         owner: object = import_module(module)
         for part in owners:
             owner = getattr(owner, part)
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return False
     return has_attribute(owner, name)
 

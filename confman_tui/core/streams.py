@@ -180,7 +180,7 @@ def is_same_as_stdout(stream: TextIO) -> bool:
     """Return whether what is written to the stream goes to the same terminal, pipe or file as stdout."""
     try:
         return os.path.sameopenfile(stream.fileno(), sys.stdout.fileno())
-    except (AttributeError, OSError, ValueError):  # one of them is closed, or no file
+    except AttributeError, OSError, ValueError:  # one of them is closed, or no file
         return False
 
 

@@ -11,7 +11,6 @@ import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import TypeVarTuple
 
 from confman_tui.core.errors import ExitReason
 
@@ -20,7 +19,6 @@ _ERRORS_OF_WRONG_CODE = (AssertionError, AttributeError, LookupError, NameError,
 _NETWORK_LIBRARIES = {"anyio", "asyncio", "gevent", "geventhttpclient", "h11", "hpack", "httpcore", "httpx", "ssl"}
 """They may raise any error about a connection that breaks at a bad moment."""
 
-_Arguments = TypeVarTuple("_Arguments")
 _waiting_errors: deque[BaseException] = deque()
 _supervisors: list[Callable[[], None]] = []
 
@@ -80,7 +78,9 @@ def report_if_bug(error: BaseException) -> None:
         report_unexpected(error)
 
 
-def start_thread(work: Callable[[*_Arguments], object], *arguments: *_Arguments, name: str) -> threading.Thread:
+def start_thread[*Arguments](
+    work: Callable[[*Arguments], object], *arguments: *Arguments, name: str
+) -> threading.Thread:
     """Start a supervised thread, for which the program's exit does not wait."""
 
     def run() -> None:

@@ -12,7 +12,7 @@ Linearizability, 2017): each combination of a set of placed operations and the o
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 
@@ -22,21 +22,19 @@ _TRIES_PER_STEP = 16
 """This many attempts to place an operation count as one step of `MAX_STEPS`, as does each newly memoised state. Large
 `_PlacedOperations` masks cost extra, so that the step limit bounds both time and memory."""
 
-Op = TypeVar("Op")
-State = TypeVar("State", bound=Hashable)
 
-Apply = Callable[[State, Op], tuple[bool, State]]
+type Apply[State: Hashable, Op] = Callable[[State, Op], tuple[bool, State]]
 """The sequential model: (state, operation) -> (whether the operation's result is possible, next state)."""
 
 
-class Interval(msgspec.Struct, Generic[Op], frozen=True):
+class Interval[Op](msgspec.Struct, frozen=True):
     operation: Op
     start: float
     end: float
     """Infinite for an indeterminate operation, which the model must then allow in any state."""
 
 
-class Search(Generic[Op, State]):
+class Search[Op, State: Hashable]:
     """Searches for a linearization by placing operations in an order one at a time, with backtracking. The start and
     end events form a linked list in time order, from which those of placed operations are removed."""
 

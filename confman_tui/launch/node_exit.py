@@ -126,7 +126,7 @@ def log_tail(log: Path, offset: int = 0) -> list[str]:
             start = max(offset, os.fstat(file.fileno()).st_size - _LOG_TAIL_BYTES)
             file.seek(start)
             lines = file.read().decode(errors="replace").split("\n")
-    except (OSError, DamagedError):
+    except OSError, DamagedError:
         return []
     return list(map(printable, lines[start > offset :]))  # a line that was cut may begin within a secret
 

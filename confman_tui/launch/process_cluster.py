@@ -86,7 +86,7 @@ class ProcessCluster(NodeProcesses):
                 self._end(node)
         if power_loss is not None:
             unsynced = unsynced or [power_loss.find(node.folder) for node in nodes]
-            self.unsynced_losses += map(drop_unsynced, (node.url for node in nodes), unsynced)
+            self.unsynced_losses += map(drop_unsynced, (node.url for node in nodes), unsynced, strict=False)
 
     # -- faults (NodeControl)
 
@@ -103,7 +103,7 @@ class ProcessCluster(NodeProcesses):
                 for node in found:
                     self._conclude_shutdown(node, None)
             elif number == signal.SIGTERM:
-                return list(map(_track_shutdown, processes, self._begin_shutdowns(found)))
+                return list(map(_track_shutdown, processes, self._begin_shutdowns(found), strict=False))
             else:
                 self._signal(found, number)
             return [None] * len(nodes)

@@ -39,7 +39,7 @@ def readiness_of(url: str, system: System, api_key: str) -> NodeReadiness:
             if system.outcome(response.status, body).meaning in UNKNOWN_CLIENT:
                 return NodeReadiness(True, True)  # only the session can log in, or explain the refusal
             status = reader.status(response.status, body)
-    except (OSError, http.client.HTTPException):
+    except OSError, http.client.HTTPException:
         return NodeReadiness(False, problem="does not respond")
     except StatusError as error:
         return NodeReadiness(False, problem=str(error))

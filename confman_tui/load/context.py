@@ -302,7 +302,7 @@ def _parse_namespaces(text: str) -> tuple[str, ...]:
     if text.strip().startswith("["):
         try:
             names = json.loads(text)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise UsageError(f"BENCH_NAMESPACES begins like a JSON list but is not a valid one; {allowed}.") from None
     named = [name.strip() if isinstance(name, str) else name for name in names]
     for name in named:

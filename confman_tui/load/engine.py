@@ -18,7 +18,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.core.supervision import reporting_unexpected, start_thread
@@ -34,8 +34,6 @@ if TYPE_CHECKING:
     from confman_tui.load.locustfiles.protocol import LocustfileLoaded
     from confman_tui.load.locustfiles.run import LocustfileRun
     from confman_tui.load.workers.master_side.master import Master
-
-_T = TypeVar("_T")
 
 
 class EngineBusyError(RuntimeError):
@@ -164,9 +162,9 @@ class Engine:
             self._locustfile_run = None
         return ended
 
-    def _submit(self, begin: Callable[[], Callable[[], _T]]) -> Future[_T]:
+    def _submit[T](self, begin: Callable[[], Callable[[], T]]) -> Future[T]:
         """Start a job unless another is in progress. ``begin`` prepares the job, and returns what a greenlet runs."""
-        future: Future[_T] = Future()
+        future: Future[T] = Future()
         future.set_running_or_notify_cancel()
         self._post_command(partial(self._start_job, begin, future), future)
         return future
@@ -258,7 +256,7 @@ class Engine:
         if set_targets is not None:
             set_targets(self._target_board.current)
 
-    def _start_job(self, begin: Callable[[], Callable[[], _T]], future: Future[_T]) -> None:
+    def _start_job[T](self, begin: Callable[[], Callable[[], T]], future: Future[T]) -> None:
         try:
             if self._closing:
                 raise EngineClosedError("the load engine has ended")

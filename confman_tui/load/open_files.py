@@ -28,7 +28,7 @@ def raise_open_file_limit(users: int, nodes: int, processes: int = 1) -> None:
         wanted = min(wanted, hard)
     try:
         resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         # some systems have a limit of their own below the hard one
         if soft < minimum:
             raise UsageError(

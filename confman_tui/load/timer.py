@@ -117,5 +117,5 @@ class GeventTimer:
 def make_timer(loop: Any, callback: Callable[[], None]) -> HubTimer:
     try:
         return TimerfdTimer(loop, callback)
-    except (OSError, AttributeError):
+    except OSError, AttributeError:
         return GeventTimer(loop, callback)

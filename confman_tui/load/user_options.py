@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import cache
 from math import inf
 from types import SimpleNamespace
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from gevent.ssl import SSLContext
 
@@ -14,9 +14,6 @@ from confman_tui.clients.tls import TlsOptions, make_context
 from confman_tui.load.context import RunContext
 from confman_tui.load.transport.failures import failure_from_error
 from confman_tui.load.transport.node_socket import ClientOptions
-
-_Parameters = ParamSpec("_Parameters")
-_Result = TypeVar("_Result")
 
 
 def apply_plan(user: Any, context: RunContext) -> None:
@@ -49,10 +46,10 @@ def client_options(user: Any, context: RunContext) -> ClientOptions:
     )
 
 
-def failing_the_request(hook: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
+def failing_the_request[**Parameters, Result](hook: Callable[Parameters, Result]) -> Callable[Parameters, Result]:
     """Wrap a subclass's code that runs within a request, so that its exception is not taken for a bug of ours."""
 
-    def call(*arguments: _Parameters.args, **keywords: _Parameters.kwargs) -> _Result:
+    def call(*arguments: Parameters.args, **keywords: Parameters.kwargs) -> Result:
         try:
             return hook(*arguments, **keywords)
         except Exception as error:

@@ -10,7 +10,7 @@ from itertools import compress
 from confman_tui.core.percentiles import histogram_percentiles
 
 with warnings.catch_warnings():
-    # Python 3.14 warns of the layout of hdrhistogram's structures, which is the one that it wants.
+    # Python warns of the layout of hdrhistogram's structures, which is the one that it wants.
     warnings.filterwarnings("ignore", "Due to '_pack_'", DeprecationWarning)
     from hdrh.histogram import HdrHistogram
     from hdrh.log import HistogramLogWriter as HistogramLogWriter

@@ -213,7 +213,7 @@ class MemberChecker:
             # A node that is going down breaks connections too, but then its next poll fails.
             broken = error.kind is PollKind.RESET and not check.needs_quorum
             return _CheckResult(False if broken else None, error="the connection breaks")
-        except (httpx.HTTPError, ClusterError):
+        except httpx.HTTPError, ClusterError:
             return _CheckResult(None)
 
 

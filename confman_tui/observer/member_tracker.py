@@ -298,7 +298,7 @@ class VoterListReader:
         try:
             async with asyncio.timeout(TIMEOUT_S):
                 listed = await self._client.members(node)
-        except (ClusterError, TimeoutError):
+        except ClusterError, TimeoutError:
             listed = None
         finally:
             del self._read_tasks[node]

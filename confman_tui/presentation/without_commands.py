@@ -5,19 +5,17 @@ from __future__ import annotations
 import dataclasses
 from copy import copy
 from enum import Enum
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import msgspec
 
 from confman_tui.core.text.command_lines import has_commands, without_commands
 
-_Part = TypeVar("_Part")
 
-
-def page_without_commands(page: _Part) -> _Part:
+def page_without_commands[Part](page: Part) -> Part:
     """Return the page with `without_commands` applied to each text. That can't wait until the page is rendered, since
     each format escapes a command in its own way."""
-    return cast(_Part, _cleaned(page)) if has_commands() else page
+    return cast(Part, _cleaned(page)) if has_commands() else page
 
 
 def _cleaned(part: Any) -> Any:

@@ -5,13 +5,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 from itertools import chain
-from typing import TypeVar, cast
+from typing import cast
 
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.statistics.repeats import repeated
 
 AnyResult = ScenarioResult | DrillResult | RunSeries
-_Result = TypeVar("_Result", bound=AnyResult)
 
 
 def runs_in(result: AnyResult) -> list[ScenarioResult]:
@@ -32,7 +31,7 @@ def saved_id_of(result: AnyResult) -> str:
     return result.run_id
 
 
-def with_run(result: _Result, run: ScenarioResult) -> _Result:
+def with_run[Result: AnyResult](result: Result, run: ScenarioResult) -> Result:
     """Return the result with ``run`` in the place of the leaf that began at the same time, if it has one."""
     if all(leaf.outcome.started != run.outcome.started for leaf in runs_in(result)):
         return result
@@ -50,7 +49,7 @@ def with_run(result: _Result, run: ScenarioResult) -> _Result:
         changed = replace(repeats, files=result.files, comparison=result.comparison, caveat=result.caveat)
     else:
         changed = run
-    return cast(_Result, changed)
+    return cast(Result, changed)
 
 
 def ran_own_cluster(result: ScenarioResult) -> bool:

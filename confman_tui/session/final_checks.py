@@ -11,15 +11,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import ParamSpec, TypeVar
 
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import start_task
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.session.shutdown_deadline import CHECK_INTERVAL_S, STALL_TIMEOUT_S
 
-_P = ParamSpec("_P")
-_Result = TypeVar("_Result")
 _HANG_TIMEOUT_S = STALL_TIMEOUT_S + 1.0
 """A stall would have been acted on by then, so the session itself hangs."""
 
@@ -68,7 +65,7 @@ class FinalChecks:
         finally:
             self._is_in_bounded_step = False
 
-    async def compute(self, work: Callable[_P, _Result], *arguments: _P.args, **keywords: _P.kwargs) -> _Result:
+    async def compute[**P, Result](self, work: Callable[P, Result], *arguments: P.args, **keywords: P.kwargs) -> Result:
         """Do work that may take seconds on a thread, where it neither blocks the session nor counts as a stall."""
         with self.bounded_step():
             return await asyncio.to_thread(work, *arguments, **keywords)

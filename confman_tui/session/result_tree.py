@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from math import inf
-from typing import TypeVar
 
 from confman_tui.core.clock import Clock
 from confman_tui.faults.fault_log import FaultLog
@@ -34,7 +33,6 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 
-_Result = TypeVar("_Result", bound=AnyResult)
 _INCIDENTS = (
     DowntimeDiagnosed,
     ClusterRestarted,
@@ -86,7 +84,7 @@ class ResultTree:
         self.add_part(holder)
         return holder
 
-    def with_amendments(self, result: _Result) -> _Result:
+    def with_amendments[Result: AnyResult](self, result: Result) -> Result:
         """Return a parent that was put together from earlier copies of its runs, with the runs as they are now."""
         for run in self._amended_runs.values():
             result = with_run(result, run)

@@ -16,7 +16,7 @@ import threading
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, TypeVarTuple
+from typing import Any
 
 import msgspec
 
@@ -65,7 +65,6 @@ at the next start."""
 JOIN_TIMEOUT_S = 8.0
 """Longest wait for the thread after `quit`; more than the session's own shutdown timeouts."""
 
-_Arguments = TypeVarTuple("_Arguments")
 _FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", open_cluster, prepares_data=True, allowed_in_watch=True)
 _START_DEMO_ACTIVITY = Activity(
     "starting the demo cluster", partial(open_cluster, start_local=True), prepares_data=True, allowed_in_watch=True
@@ -261,7 +260,9 @@ class SessionThread:
         self._thread.join(timeout_s)
         return not self._thread.is_alive()
 
-    def _post(self, command: Callable[[ActivityRunner, *_Arguments], object], *arguments: *_Arguments) -> None:
+    def _post[*Arguments](
+        self, command: Callable[[ActivityRunner, *Arguments], object], *arguments: *Arguments
+    ) -> None:
         """Schedule ``command``, an `ActivityRunner` method, on the session's loop if that loop is running."""
         loop = self._loop
         activities = self._activities

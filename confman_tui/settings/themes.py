@@ -39,7 +39,7 @@ def last_chosen_theme(file: Path | None = None) -> str | None:
     try:
         # reading a pipe would block
         name = file.read_text(encoding="utf-8").strip() if file.is_file() else ""
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         return None
     return name if name in THEMES else None
 

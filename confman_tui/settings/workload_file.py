@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
@@ -25,7 +25,6 @@ DEFAULT_KEYS = 1000
 MAX_VALUE_SIZES = 32
 _MAX_WEIGHT = 10**9
 _MAX_NAME_CHARS = 32
-_T = TypeVar("_T")
 
 
 def load_workload(source: str) -> Scenario:
@@ -84,7 +83,7 @@ def _normalise_field_names(table: Mapping[str, object], known: Collection[str], 
     return found
 
 
-def _parse_field(field: str, parse: Callable[[Any], _T], value: object) -> _T:
+def _parse_field[T](field: str, parse: Callable[[Any], T], value: object) -> T:
     try:
         return parse(value)
     except ValueError as error:
@@ -97,7 +96,7 @@ def _scalar_text(value: object) -> str:
     return str(value)
 
 
-def _scalar_parser(parse: Callable[[str], _T]) -> Callable[[object], _T]:
+def _scalar_parser[T](parse: Callable[[str], T]) -> Callable[[object], T]:
     return lambda value: parse(_scalar_text(value))
 
 
@@ -122,7 +121,7 @@ def _parse_weight(value: object) -> float:
     return float(weight)
 
 
-def _positive_weights(weights: Mapping[_T, float]) -> dict[_T, float]:
+def _positive_weights[T](weights: Mapping[T, float]) -> dict[T, float]:
     if not any(weights.values()):
         raise ValueError("at least one weight must be greater than 0")
     return {key: weight for key, weight in weights.items() if weight}

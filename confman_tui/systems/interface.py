@@ -7,13 +7,11 @@ import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Any, NamedTuple, Protocol, TypeVar, runtime_checkable
+from typing import Any, NamedTuple, Protocol, runtime_checkable
 
 from confman_tui.core.protocol_names import protocol_line
 from confman_tui.core.secret import Secret, hide_in_message
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
-
-T_co = TypeVar("T_co", covariant=True)
 
 HTTP, GRPC = "http", "grpc"
 """The protocols. Requests are always written as HTTP; `confman_tui.clients.grpc` translates those of etcd."""
@@ -201,16 +199,16 @@ class Read(Protocol):
         """Return the value in the body of a 200; None if the key is missing. Raise ValueError for any other body."""
 
 
-class Listing(Protocol[T_co]):
+class Listing[T](Protocol):
     """Fetches a list of any length (keys, namespaces or counts) page by page, parsing each response incrementally."""
 
     request: HttpRequest | None
     """The next request; None: the list is complete."""
 
-    def feed(self, data: bytes) -> Iterable[T_co]:
+    def feed(self, data: bytes) -> Iterable[T]:
         """Parse a chunk of a 200's body, and return the completed items. Raises ValueError, KeyError or TypeError."""
 
-    def end(self) -> Iterable[T_co]:
+    def end(self) -> Iterable[T]:
         """Return this response's remaining items and set the next request. Raises like `feed`, also if truncated."""
 
 
@@ -454,7 +452,7 @@ Series = MetricSelector
 def json_object_or_empty(body: bytes | None) -> dict[str, Any]:
     try:
         parsed = json.loads(body or b"")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return parsed if isinstance(parsed, dict) else {}
 

@@ -5,11 +5,9 @@ from __future__ import annotations
 import codecs
 import json
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 from confman_tui.systems.interface import HttpRequest
-
-_T = TypeVar("_T")
 
 ITEM_CHARACTERS: Final = 1024 * 1024
 """The max length of one item. Listed values are under 64 KB, and JSON escaping makes them at most 6 times longer."""
@@ -89,18 +87,18 @@ class ListParser:
             raise ValueError("the list is cut short")
 
 
-class JsonListing(Generic[_T]):
+class JsonListing[T]:
     """Requests the JSON list at ``path`` and parses it in chunks. Skips items that ``convert_item`` turns into None."""
 
-    def __init__(self, path: str, convert_item: Callable[[Any], _T | None]) -> None:
+    def __init__(self, path: str, convert_item: Callable[[Any], T | None]) -> None:
         self.request: HttpRequest | None = HttpRequest("GET", path)
         self._convert_item = convert_item
         self._parser = ListParser()
 
-    def feed(self, data: bytes) -> Iterator[_T]:
+    def feed(self, data: bytes) -> Iterator[T]:
         return (made for item in self._parser.feed(data) if (made := self._convert_item(item)) is not None)
 
-    def end(self) -> Sequence[_T]:
+    def end(self) -> Sequence[T]:
         """Finish the listing and return no further items. Raise ValueError if the list is incomplete."""
         self.request = None
         self._parser.close()

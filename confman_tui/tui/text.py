@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 from enum import IntEnum
 from functools import lru_cache
-from typing import TypeVar
 
 from rich.cells import cell_len, set_cell_size
 from textual.content import Content
@@ -22,7 +21,6 @@ ELLIPSIS = "…"
 GAP = "  "
 BORDER_LABEL_MARGIN = 6
 """The cells of a border that its label can't use."""
-T = TypeVar("T")
 
 _LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!%|(?:s|ms|KB|MB)\b)")
 """Where a line may be broken: neither between ``term`` and its number nor between a number and its unit.
@@ -140,7 +138,7 @@ def wrap(text: str, width: int, max_lines: int) -> list[str]:
     return lines
 
 
-def fill_rows(items: Iterable[T], width: int, width_of: Callable[[T], int]) -> list[list[T]]:
+def fill_rows[T](items: Iterable[T], width: int, width_of: Callable[[T], int]) -> list[list[T]]:
     """Arrange the items in order, `GAP` apart, in rows of ``width`` cells; a wider item gets a row of its own."""
     rows: list[list[T]] = []
     used = 0

@@ -181,7 +181,7 @@ def screen_of(node: DOMNode) -> Screen[Any] | None:
     """Return the screen that a widget is on, if any; also for a widget whose ``__init__`` has failed."""
     try:
         return node.screen
-    except (NoScreen, RuntimeError):
+    except NoScreen, RuntimeError:
         return None
 
 
@@ -395,7 +395,7 @@ class _HangupSafeFile(io.TextIOBase):
             return
         try:
             operation()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             on_hangup, self._on_hangup = self._on_hangup, None
             on_hangup()
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar, get_args
+from typing import Any, TypeVar, get_args
 
 import msgspec
 
@@ -13,9 +13,6 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.history.statement import NodeCondition, Note, Statement
 from confman_tui.results.model import ScenarioResult
-
-_Statement = TypeVar("_Statement", bound=Statement)
-_Note = TypeVar("_Note", bound=Note)
 
 AT_RUN_END = "at the end of the run"
 RUN_AGAIN = "run it again to its end"
@@ -60,14 +57,14 @@ class AdviceContext(msgspec.Struct, frozen=True):
         return "a longer --warmup" if any(run.warmup_s for run in self.runs) else "--warmup"
 
 
-class Wording(ABC, Generic[_Statement]):
+class Wording[S: Statement](ABC):
     """Puts one kind of statement into words.
 
     A subclass of ``Wording[TwoLeaders]`` words the statement `TwoLeaders`, and adds itself to `WORDINGS`. If the kind
     has several causes, each has an `Advice` as a class attribute, and `advice_on` chooses among them.
     """
 
-    statement_class: type[_Statement]
+    statement_class: type[S]
     is_detail = False
     """Whether it only itemizes another statement of its finding, and so belongs to the proof."""
 
@@ -84,13 +81,13 @@ class Wording(ABC, Generic[_Statement]):
         """The label, and what to do if no more is known of the cause."""
 
     @abstractmethod
-    def sentence(self, found: _Statement, names: NodeNames) -> str: ...
+    def sentence(self, found: S, names: NodeNames) -> str: ...
 
-    def short_sentence(self, found: _Statement, names: NodeNames) -> str:
+    def short_sentence(self, found: S, names: NodeNames) -> str:
         """Return a warning's line if the `sentence` is too long for one, and is then its proof; else nothing."""
         return ""
 
-    def advice_on(self, found: _Statement, context: AdviceContext) -> Advice:
+    def advice_on(self, found: S, context: AdviceContext) -> Advice:
         return self.advice
 
     @classmethod
@@ -98,7 +95,7 @@ class Wording(ABC, Generic[_Statement]):
         return [value for value in vars(cls).values() if isinstance(value, Advice)]
 
 
-class NoteWording(Wording[_Note]):
+class NoteWording[N: Note](Wording[N]):
     @property
     @abstractmethod
     def label(self) -> str:

@@ -52,7 +52,7 @@ def statements_text(statements: Iterable[SavedStatement], names: NodeNames = NO_
             return ""
         try:
             sentences.append(statement_text(statement, names))
-        except (IndexError, ValueError):  # a damaged file lacks a node, or has a wrong address
+        except IndexError, ValueError:  # a damaged file lacks a node, or has a wrong address
             return ""
     return "; ".join(dict.fromkeys(sentences))
 

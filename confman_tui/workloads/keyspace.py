@@ -9,14 +9,12 @@ from bisect import bisect
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import accumulate
-from typing import TypeVar
 
 from confman_tui.core.tiers import WorkloadNamespaces
 from confman_tui.settings.workload import Distribution
 
 ZIPF_EXPONENT = 0.99
 """The skew of the Zipfian key distribution; the same as in YCSB."""
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +46,7 @@ class KeySpace:
         )
 
 
-def weighted_chooser(choices: Sequence[_T], weights: Iterable[float]) -> Callable[[], _T]:
+def weighted_chooser[T](choices: Sequence[T], weights: Iterable[float]) -> Callable[[], T]:
     """Return a function that draws one of the choices by weight, in logarithmic time."""
     bounds = array("d", accumulate(weights))
     total, last = bounds[-1], len(bounds) - 1

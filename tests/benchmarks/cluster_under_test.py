@@ -10,7 +10,6 @@ import secrets
 from base64 import b64encode
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import TypeVar
 from urllib.parse import urlsplit
 
 import psutil
@@ -32,8 +31,6 @@ NAMESPACES = tuple(f"bench-small-{number:03d}" for number in range(5))
 """Those of the program's tier small, so that both sides' requests have the same paths."""
 KEYS_EACH = 20
 SIZE = 1024
-
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True)
@@ -104,8 +101,8 @@ class ClusterUnderTest:
 
         self._run_task(remove)
 
-    def _run_task(self, work: Callable[[ClusterClient], Awaitable[_T]]) -> _T:
-        async def whole() -> _T:
+    def _run_task[T](self, work: Callable[[ClusterClient], Awaitable[T]]) -> T:
+        async def whole() -> T:
             secret = "" if self.system == ETCD.facts.name else self.key
             async with ClusterClient(secret, nodes=self.nodes, timeout_s=30.0, access=Access(self.system)) as client:
                 return await work(client)

@@ -196,7 +196,7 @@ class MadeUp:
         self._block = block
         self._log = log
 
-    async def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
+    async def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry]:
         """A namespace's entries."""
         for number, write in enumerate(self._log.writes(namespace)):
             if number % 100 == 0:

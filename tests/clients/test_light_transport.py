@@ -39,7 +39,7 @@ class Server:
                 await writer.drain()
                 if number in self._closing:
                     break
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             self.ended += 1

@@ -152,7 +152,7 @@ def assert_all_agree(page):
         if renderer in ("dialog", "html", "markdown", "junit"):
             assert said.tiles == [tile.value for tile in page.head.tiles], renderer
         assert len(said.warnings) == len(warnings), renderer
-        assert all(map(str.startswith, map(unwrapped, said.warnings), warnings)), renderer
+        assert all(map(str.startswith, map(unwrapped, said.warnings), warnings, strict=False)), renderer
 
     line = dashboard_line(page, LOOK)
     assert re.match(rf"{re.escape(verdict)}($| · )", line)

@@ -78,7 +78,7 @@ LOOK_S = 0.5
 def health(url: str, timeout_s: float = DEADLINE_S) -> Health:
     try:
         answer = ask(url, "GET", "/health/ready", headers={}, timeout_s=timeout_s)
-    except (OSError, http.client.HTTPException):
+    except OSError, http.client.HTTPException:
         return Health(0)
     cluster = answer.json["cluster"]
     leader = cluster["leader"]

@@ -48,7 +48,7 @@ class Writers:
                 connection = connect(url, 3.0)
             try:
                 answer = ask_on(connection, "PUT", f"{PATH}/{key}", {"value": VALUE}, ADMIN)
-            except (OSError, http.client.HTTPException):
+            except OSError, http.client.HTTPException:
                 connection.close()
                 connection = None
                 self._try_next(url)

@@ -9,9 +9,6 @@ import sys
 import warnings
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
-
-T = TypeVar("T")
 
 TRIES = 3
 STALL_S = 0.15
@@ -59,7 +56,7 @@ class Witness:
         return float(self.process.communicate()[0])
 
 
-def undisturbed(
+def undisturbed[T](
     run: Callable[[Path], T], home: Path, spoiled: Callable[[T], object], witness: Callable[[Path], Witness] = Witness
 ) -> tuple[T, Path]:
     """Call ``run`` with a folder of its own, and again if its result is ``spoiled`` and the machine stalled.

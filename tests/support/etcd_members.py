@@ -18,7 +18,7 @@ drills too: a round counts only if its uncertainty is a small share of its downt
 
 
 class EtcdMember:
-    process: "subprocess.Popen[bytes]"
+    process: subprocess.Popen[bytes]
 
     def __init__(self, name, folder, steady):
         self.name, self.folder, self._steady = name, folder, steady

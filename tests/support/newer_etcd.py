@@ -61,7 +61,7 @@ class Relay:
             responses = _copy(member_reader, writer, _read_frame if is_grpc else lambda source: source.read(65536))
             tasks = [asyncio.create_task(requests(start, reader, writer, member)), asyncio.create_task(responses)]
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-        except (OSError, EOFError, asyncio.CancelledError):
+        except OSError, EOFError, asyncio.CancelledError:
             pass
         finally:
             for end in ends:

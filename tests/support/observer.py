@@ -153,7 +153,7 @@ class Observer:
         try:
             async with asyncio.timeout(self.timeout):
                 status, at = await node.put(f"o-{self._run}-{number % 64}", str(number))
-        except (OSError, TimeoutError):
+        except OSError, TimeoutError:
             pass
         node.owed -= 1
         if status == 200:

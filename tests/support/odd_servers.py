@@ -52,7 +52,7 @@ class OddServer:
         self._writers.add(writer)
         self._idle.clear()
         try:
-            # cancelled only when the loop ends, which Python 3.11 would log with all that the task holds
+            # cancelled only when the loop ends
             with suppress(OSError, asyncio.IncompleteReadError, asyncio.CancelledError):
                 await self._serve(reader, writer)
         finally:

@@ -98,7 +98,7 @@ class ReturnObserver:
                 said = document["cluster"]
                 leader = (said["leader"] or "").rstrip("/")
                 self.health.append((node, sent, now(), status == 200, said["role"], leader, said["term"]))
-            except (OSError, ValueError, TimeoutError, EOFError):
+            except OSError, ValueError, TimeoutError, EOFError:
                 pass
             await asyncio.sleep(EVERY_S)
 
@@ -111,7 +111,7 @@ class ReturnObserver:
                 status, document = await connection.send_request("GET", PATH)
                 if status == 200:
                     self.reads.append((node, sent, now(), int(document["value"])))
-            except (OSError, ValueError, TimeoutError, EOFError):
+            except OSError, ValueError, TimeoutError, EOFError:
                 pass
             await asyncio.sleep(EVERY_S)
 
@@ -124,7 +124,7 @@ class ReturnObserver:
             try:
                 body = json.dumps({"value": str(number)})
                 status, _ = await connections[0].send_request("PUT", PATH, body, WRITE_TIMEOUT_S)
-            except (OSError, ValueError, TimeoutError, EOFError):
+            except OSError, ValueError, TimeoutError, EOFError:
                 status = 0
             if status == 200:
                 self.acknowledged.append((now(), number))

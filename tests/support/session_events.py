@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 from confman_tui.session.events import Event, NoticeGiven
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.resolution import Flags
 from tests.support.waiting import until
-
-T = TypeVar("T")
 
 
 class RecordedEvents:
@@ -32,7 +29,7 @@ class RecordedEvents:
         """Do this once, at the next event of that kind."""
         self.at, self.then = at, then
 
-    def of(self, kind: type[T]) -> list[T]:
+    def of[T](self, kind: type[T]) -> list[T]:
         return [event for event in self.events if isinstance(event, kind)]
 
     def texts(self) -> str:

@@ -10,9 +10,7 @@ import asyncio
 import selectors
 import socket
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 SETTLE_S = 0.02
 """Real seconds without an event after which nothing is under way any more between two sockets of this loop."""
@@ -60,7 +58,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._seconds += seconds
 
 
-def run_stepped(main: Coroutine[Any, Any, T]) -> T:
+def run_stepped[T](main: Coroutine[Any, Any, T]) -> T:
     """Run it to its end on such a loop."""
     with asyncio.Runner(loop_factory=SteppedLoop) as runner:
         return runner.run(main)

@@ -73,7 +73,7 @@ class TerminalProgram(StartedProgram):
             try:
                 if readable.poll(100):
                     self.written += os.read(self.main, 65536)
-            except (OSError, ValueError):
+            except OSError, ValueError:
                 return
 
     def said(self) -> str:

@@ -116,7 +116,7 @@ class Trio:
                         + text
                     )
                     await writer.drain()
-            except (asyncio.IncompleteReadError, ConnectionError):
+            except asyncio.IncompleteReadError, ConnectionError:
                 pass
             finally:
                 self._open.pop(writer, None)

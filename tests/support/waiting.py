@@ -5,15 +5,12 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 DEADLINE_S = 90.0
 """Generous for a machine that is busy with other things."""
 
 
-def wait_for(
+def wait_for[T](
     condition: Callable[[], T | None], what: str | Callable[[], str] = "the condition", deadline_s: float = DEADLINE_S
 ) -> T:
     """Wait until the condition gives something true, and give that; AssertionError with ``what`` after the deadline."""

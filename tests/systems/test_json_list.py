@@ -53,7 +53,7 @@ def test_answers_that_are_not_lists_are_reported(body, every):
 def test_any_bytes_are_a_list_or_not(body):
     try:
         expected = json.loads(body.decode())
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         expected = None
     if isinstance(expected, list):
         assert repr(parsed(body)) == repr(expected)

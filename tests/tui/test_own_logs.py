@@ -17,7 +17,7 @@ pytestmark = pytest.mark.heavy
 
 
 def sources(*states):
-    return LogSourcesChanged(tuple(map(LogSource, NODES, states)), START)
+    return LogSourcesChanged(tuple(map(LogSource, NODES, states, strict=False)), START)
 
 
 async def test_it_says_once_what_it_follows_and_shows_lines_and_marks(tmp_path):

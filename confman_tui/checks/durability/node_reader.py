@@ -14,7 +14,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Ite
 from contextlib import aclosing, suppress
 from functools import partial
 from itertools import count
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.patience import RETRY_DELAYS_S, CatchUpStatus, Patience
@@ -45,13 +45,12 @@ _SERVER_ERRORS = (NoLeaderError, NotReplicatedError, RejectedError)
 error: it says nothing about the data."""
 _MAX_UNANSWERED_READS = 2 * CONCURRENCY
 """A node is dropped after leaving this many reads of single keys unanswered, because each may take several timeouts."""
-_T = TypeVar("_T")
 
 
 class EntryReader(Protocol):
     """The requests that the read-back needs of a client."""
 
-    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]: ...
+    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry]: ...
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:
         """Return an entry, or None if it is absent. Raises an error if its value exceeds ``value_bytes``."""
@@ -189,7 +188,7 @@ class NodeReader:
             self._reported_at = at
             self.on_keys_read(key_count if is_first_node else 0)
 
-    async def _with_retries(self, node: str, key_slice: KeySlice, read: Callable[[], Awaitable[_T]]) -> _T:
+    async def _with_retries[T](self, node: str, key_slice: KeySlice, read: Callable[[], Awaitable[T]]) -> T:
         """Repeat a read until it succeeds, or until it is clear whether the key or the node is at fault.
 
         After a failed attempt, a read of `_UNUSED_KEY` shows whether the node serves other keys.

@@ -67,7 +67,7 @@ class ReplicaReader:
                 return system.progress(response.body)
         return None
 
-    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry, None]:
+    def each_entry(self, node: str, namespace: str) -> AsyncGenerator[Entry]:
         return self._client.each_entry(node, namespace, local=node in self._local)
 
     def get_entry(self, node: str, namespace: str, key: str, value_bytes: int) -> Awaitable[Entry | None]:

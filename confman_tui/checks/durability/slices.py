@@ -7,7 +7,6 @@ import asyncio
 import random
 from collections.abc import AsyncGenerator, Collection, Iterable, Mapping
 from itertools import chain
-from typing import TypeVar
 
 from confman_tui.checks.durability.key_slice import KeySlice
 from confman_tui.checks.durability.rules import expectation_of
@@ -22,10 +21,7 @@ _RECENT_WRITES = 256
 ITEMS_PER_YIELD = 500
 
 
-_T = TypeVar("_T")
-
-
-async def iterate_cooperatively(items: Iterable[_T]) -> AsyncGenerator[_T, None]:
+async def iterate_cooperatively[T](items: Iterable[T]) -> AsyncGenerator[T]:
     """Yield the items, and let the event loop run after every `ITEMS_PER_YIELD`."""
     for number, item in enumerate(items):
         if number % ITEMS_PER_YIELD == 0:
@@ -62,7 +58,7 @@ async def slices_of(
     sampled_positions: Collection[int] | None,
     unlogged_key_count: int,
     seeds: Mapping[str, Operation] | None = None,
-) -> AsyncGenerator[KeySlice, None]:
+) -> AsyncGenerator[KeySlice]:
     """Yield a namespace's keys in slices of at most `MAX_SLICE_KEYS`, which bounds memory use. ``sampled_positions``
     comes from `sample_writes` (None: all writes). ``unlogged_key_count`` estimates the keys that the log lacks.
 

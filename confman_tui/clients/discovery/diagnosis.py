@@ -188,7 +188,7 @@ async def _send(node: str, context: ssl.SSLContext | None, request: HttpRequest)
     except ssl.SSLError as error:
         if isinstance(error, ssl.SSLCertVerificationError) or requires_client_certificate(error):
             raise
-    except (ConnectionResetError, BrokenPipeError):
+    except ConnectionResetError, BrokenPipeError:
         pass
     status = re.match(rb"HTTP/1\.[01] (\d{3})", received)
     data = bytes(received)

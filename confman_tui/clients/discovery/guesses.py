@@ -86,7 +86,7 @@ async def _ask(client: ClusterClient, node: str) -> _Response:
         response = _Response(is_node=True, identity=frozenset((await client.status(node)).identity))
     except StatusFailedError:
         return _Response()  # a broken node responds with a 500 too, and must not go unnoticed
-    except (UnknownSystemError, GenericRejectionError, DeniedError):
+    except UnknownSystemError, GenericRejectionError, DeniedError:
         return _Response(is_other_program=True)
     except RejectedError:  # in the system's own words
         response = _Response(is_node=True, wants_login=True)

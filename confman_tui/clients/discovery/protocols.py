@@ -105,7 +105,7 @@ async def gateway_stream_limit(node: str, tls: ssl.SSLContext | None) -> int | N
     try:
         async with asyncio.timeout(PROBE_TIMEOUT_S):
             await transport.handle_async_request(httpx.Request(method, node + path, content=body, headers=headers))
-    except (httpx.HTTPError, TimeoutError):
+    except httpx.HTTPError, TimeoutError:
         return None
     finally:
         await transport.aclose()

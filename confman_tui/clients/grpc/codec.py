@@ -59,7 +59,7 @@ class Codec:
         """Decode a protobuf message into fields for `to_json`, or raise MalformedError."""
         try:
             return self._convert_to_json(self._message_class.FromString(message))
-        except (DecodeError, UnicodeError):
+        except DecodeError, UnicodeError:
             raise MalformedError("a message that can't be decoded") from None
 
     def _convert_from_json(self, values: dict[str, Any]) -> dict[str, Any]:

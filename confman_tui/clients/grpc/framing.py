@@ -139,7 +139,7 @@ def _decode_headers(block: bytes) -> _Headers:
     decoder.max_allowed_table_size = 0
     try:
         fields = {bytes(name): bytes(value) for name, value in decoder.decode(block, raw=True)}
-    except (hpack.HPACKError, ValueError):
+    except hpack.HPACKError, ValueError:
         raise MalformedError("headers that can't be decoded") from None
     http_status = _parse_status_code(fields.pop(b":status", None))
     code = _parse_status_code(fields.get(b"grpc-status"))

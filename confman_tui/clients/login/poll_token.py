@@ -102,9 +102,9 @@ class PollToken:
     async def _log_in(self) -> Renewal:
         try:
             refusal = await self._logins.log_in(self._node, self.headers)
-        except (TimeoutError, httpx.TimeoutException):
+        except TimeoutError, httpx.TimeoutException:
             return Renewal.TIMED_OUT
-        except (httpx.HTTPError, ClusterError):
+        except httpx.HTTPError, ClusterError:
             refusal = None  # the next attempt shows whether the node is gone
         if refusal is not None and refusal.outcome.meaning is Meaning.NO_LEADER:
             return Renewal.NO_LEADER

@@ -11,7 +11,6 @@ from collections.abc import Iterator
 from itertools import groupby, pairwise
 from math import inf
 from operator import itemgetter
-from typing import TypeVar
 
 from confman_tui.cluster.downtime.slots import AttemptSummary, Slots
 
@@ -19,7 +18,6 @@ _MAX_RESPONSE_S = 0.1
 """A slower poll response is no evidence of leadership at its send time: a paused node responds on resuming."""
 _MAX_POLL_INTERVAL_S = 0.5
 """The longest assumed time between two polls of a node; queries widen their period by this margin."""
-_Result = TypeVar("_Result")
 _Poll = tuple[float, bool]
 """(sent at, whether the node led)."""
 
@@ -165,7 +163,7 @@ class ServiceEvidence:
                     yield at
 
 
-def _keep_only_changes(polls: list[tuple[float, _Result]], since: float, until: float) -> None:
+def _keep_only_changes[Result](polls: list[tuple[float, Result]], since: float, until: float) -> None:
     """Keep only the first and the last of the polls in this period that follow each other with the same result."""
     inside = slice(bisect_left(polls, (since,)), bisect_left(polls, (until,)))
     alike = [list(run) for _, run in groupby(polls[inside], key=itemgetter(1))]

@@ -6,7 +6,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Iterator, Sequence
 from math import floor, isinf
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 SLOT_S = 0.02
 """The length of a slot, and so the shortest gap between acknowledgements that is certain to be recorded."""
@@ -59,9 +59,6 @@ class AttemptSummary(NamedTuple):
         )
 
 
-_S = TypeVar("_S", AckSummary, AttemptSummary)
-
-
 def slot_of(at: float) -> float:
     """Return the number of the slot that holds this time; an infinite time stays as it is."""
     return at if isinf(at) else floor(at / SLOT_S)
@@ -76,31 +73,31 @@ def split_by_slot(times: Sequence[float]) -> Iterator[slice]:
         first = end
 
 
-class Slots(Generic[_S]):
+class Slots[S: (AckSummary, AttemptSummary)]:
     """The summaries of the slots that hold any write, in the order of time."""
 
     def __init__(self) -> None:
         self._numbers: list[float] = []
-        self._summaries: dict[float, _S] = {}
+        self._summaries: dict[float, S] = {}
 
     def __len__(self) -> int:
         return len(self._numbers)
 
-    def add(self, summary: _S) -> None:
+    def add(self, summary: S) -> None:
         """Add the summary of writes that lie in one slot."""
         number = slot_of(summary.first_at)
         if (known := self._summaries.get(number)) is None:
             insort(self._numbers, number)
         self._summaries[number] = summary if known is None else known.joined(summary)
 
-    def between(self, since: float, until: float) -> list[_S]:
+    def between(self, since: float, until: float) -> list[S]:
         """Return the summaries that overlap the period. Those at its edges may hold writes outside it."""
         first = max(bisect_left(self._numbers, slot_of(since)) - 1, 0)
         end = bisect_right(self._numbers, slot_of(until))
         found = (self._summaries[number] for number in self._numbers[first:end])
         return [summary for summary in found if summary.last_at >= since and summary.first_at <= until]
 
-    def back_from(self, at: float) -> Iterator[_S]:
+    def back_from(self, at: float) -> Iterator[S]:
         """Yield the summaries that end by this time, the latest first."""
         for position in reversed(range(bisect_right(self._numbers, slot_of(at)))):
             summary = self._summaries[self._numbers[position]]

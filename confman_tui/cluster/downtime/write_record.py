@@ -65,9 +65,9 @@ class WriteRecord:
         """Record acknowledged writes, which must be sorted. Thousands a second take only a few passes in C."""
         times = [*map(itemgetter(0), acks)]
         sent_times = [*map(itemgetter(1), acks)]
-        latencies = [*map(sub, times, sent_times)]
+        latencies = [*map(sub, times, sent_times, strict=False)]
         scheduled_times = [*map(itemgetter(2), acks)]
-        waits = latencies if scheduled_times == sent_times else [*map(sub, times, scheduled_times)]
+        waits = latencies if scheduled_times == sent_times else [*map(sub, times, scheduled_times, strict=False)]
         for part in split_by_slot(times):
             count = part.stop - part.start
             self._pauses.add_writes(min(sent_times[part]), times[part.stop - 1])

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from math import inf
 from operator import itemgetter
-from typing import TypeVar
 
 from confman_tui.cluster.downtime.ack_history import HISTORY_S, AckHistory, count_by_bin
 from confman_tui.cluster.downtime.gaps import Gap, find_gaps, longest_gap
@@ -30,8 +29,6 @@ _MAX_DOWNTIMES = 5_000
 _EVIDENCE_REACH_S = 0.5
 """A poll is evidence about the gaps that ended up to this long before it was sent."""
 _FORGET_EVERY_S = 1.0
-
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +58,7 @@ def least_duration_s(open_window: WriteWindow, drained_at: float) -> float:
     return max(0.0, reported_until - latest_start - open_window.unobserved_s)
 
 
-def take_all(queue: list[_T]) -> list[_T]:
+def take_all[T](queue: list[T]) -> list[T]:
     """Remove and return the items of a list, to which other threads may append meanwhile."""
     items = queue.copy()
     del queue[: len(items)]

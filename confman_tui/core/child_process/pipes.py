@@ -11,7 +11,7 @@ import os
 import select
 import time
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
@@ -21,7 +21,6 @@ if TYPE_CHECKING:
     # for type checking only, so that a child without an event loop starts faster
     from asyncio import AbstractEventLoop
 
-_T = TypeVar("_T")
 
 READ_CHUNK_BYTES = 1 << 18
 
@@ -40,7 +39,7 @@ def send(sink: int, message: object) -> None:
         line = line[os.write(sink, line) :]
 
 
-def receive(source: int, message_type: type[_T], within_s: float | None = None) -> _T:
+def receive[T](source: int, message_type: type[T], within_s: float | None = None) -> T:
     """Return the next message of type ``message_type`` without reading beyond it. Raises EOFError, OSError,
     TimeoutError after ``within_s`` seconds, or ValueError for a message of another type."""
     deadline = time.monotonic() + within_s if within_s is not None else None

@@ -19,7 +19,7 @@ def run_queue_wait_s(thread: int) -> float | None:
     try:
         fields = Path(f"/proc/{thread}/schedstat").read_text(encoding="ascii").split()
         return int(fields[1]) / 1e9
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return None
 
 

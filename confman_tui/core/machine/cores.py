@@ -33,7 +33,7 @@ class CpuQuota(msgspec.Struct, frozen=True):
         try:
             words = self.usage_file.read_text(encoding="ascii").split()
             return int(words[words.index("usage_usec") + 1]) / 1e6 if len(words) > 1 else int(words[0]) / 1e9
-        except (OSError, ValueError, IndexError):
+        except OSError, ValueError, IndexError:
             return None
 
 

@@ -23,7 +23,7 @@ def exists(pid: int) -> bool:
         return False  # to the system, these name groups of processes
     try:
         os.kill(pid, 0)
-    except (ProcessLookupError, OverflowError):
+    except ProcessLookupError, OverflowError:
         return False
     except PermissionError:
         return True
@@ -73,6 +73,6 @@ def output_of_tool(*words: str) -> str:
     """Return what a tool of the system prints, for what psutil does not tell; empty if it can't be run."""
     try:
         ended = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, timeout=_TOOL_TIMEOUT_S)
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return ""
     return ended.stdout.decode(errors="replace")

@@ -269,7 +269,7 @@ def clock_time(at: float, pattern: str = "%H:%M:%S") -> str:
     """Format a timestamp in local time; ``-`` if it is out of range."""
     try:
         return datetime.fromtimestamp(at).astimezone().strftime(pattern)
-    except (OverflowError, OSError, ValueError):
+    except OverflowError, OSError, ValueError:
         return UNKNOWN_TEXT
 
 

@@ -43,7 +43,7 @@ class _Server(Server):
     """A uvicorn server that exits without waiting for connections, since acknowledged writes are already stored."""
 
     @contextlib.contextmanager
-    def capture_signals(self) -> Generator[None, None, None]:
+    def capture_signals(self) -> Generator[None]:
         yield
 
     def exit_now(self) -> None:

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 from operator import attrgetter
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
@@ -52,7 +52,6 @@ _STANDINGS = {
     NodeState.SILENT: Standing.SILENT,
 }
 _TIME_OF = attrgetter("at_s")
-_Item = TypeVar("_Item")
 
 
 class _Voters(NamedTuple):
@@ -201,7 +200,7 @@ def _index_at(entries: Sequence[tuple[float, *tuple[object, ...]]], at: float) -
     return max(0, bisect_right(entries, at, key=lambda entry: entry[0]) - 1)
 
 
-def _both_ends(items: Sequence[_Item], limit: int) -> Sequence[_Item]:
+def _both_ends[Item](items: Sequence[Item], limit: int) -> Sequence[Item]:
     """Keep mostly the first items, since a cause lies at the beginning."""
     last = limit // 4
     return items if len(items) <= limit else [*items[: limit - last], *items[-last:]]

@@ -68,7 +68,7 @@ def _split_json(text: str) -> GoLine | None:
 def _json_object(text: str) -> dict[str, object]:
     try:
         return {name.removeprefix("@"): value for name, value in json.loads(text).items()}
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
 
 

@@ -24,7 +24,7 @@ def record_start(pid: int) -> StartRecord:
     """Return how the process runs. Raises NotStartableError."""
     try:
         record = read_start(pid)
-    except (PermissionError, psutil.AccessDenied):
+    except PermissionError, psutil.AccessDenied:
         raise SupervisedError("the system does not show how it was started") from None
     except (*PROCESS_ERRORS, KeyError):
         raise NotStartableError("its process can't be read any more") from None

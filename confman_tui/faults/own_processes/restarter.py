@@ -197,7 +197,7 @@ def run_starter(record: StartRecord) -> StartOutcome:
         assert starter.stdout is not None
         starter.send(record)
         return receive(starter.stdout.fileno(), StartOutcome, _STARTER_TIMEOUT_S)
-    except (OSError, EOFError, ValueError):
+    except OSError, EOFError, ValueError:
         return StartOutcome(problem=f"the process that starts it has failed ({starter.exit_status_text()})")
     finally:
         starter.end(1.0)

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from random import Random
-from typing import TypeVar, cast
+from typing import cast
 
 from msgspec import structs
 
@@ -21,7 +21,6 @@ from confman_tui.settings.faults.schedule import ALL, END, LEADER, FaultStep, Sc
 from confman_tui.settings.faults.waits import STEP_PREFIX, Wait, WaitKind, Waits, format_time, parse_waits
 from confman_tui.settings.scenarios import Routing
 
-_T = TypeVar("_T")
 _MIN_WAIT_S = 3.0
 _FOLLOWS_PREVIOUS_FAULT = (WaitKind.EFFECT, WaitKind.ELECTION, WaitKind.TIME)
 _NEEDS_EARLIER_FAULT = (WaitKind.EFFECT, WaitKind.UNDO, WaitKind.RECOVERY)
@@ -72,7 +71,7 @@ def random_schedules(seed: int, examples: Sequence[FaultStep], election_timeout_
         yield tuple(steps)
 
 
-def _draw(random: Random, choices: Sequence[_T]) -> _T:
+def _draw[T](random: Random, choices: Sequence[T]) -> T:
     # Only `random`: results of `choice` and the like have changed between versions of Python.
     return choices[int(random.random() * len(choices))]
 

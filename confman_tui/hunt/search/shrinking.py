@@ -44,7 +44,7 @@ class NextTrial(NamedTuple):
     """Whether it is a run of the final command."""
 
 
-Trials = Generator[NextTrial, None, None]
+Trials = Generator[NextTrial]
 
 
 class Shrinker:

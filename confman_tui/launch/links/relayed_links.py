@@ -82,5 +82,5 @@ class RelayedLinks:
         try:
             self.relay.send(LinkStates(delays, frozenset(self._cut_pairs), self._process_groups))
             self._seen_nodes = receive(self.relay.stdout.fileno(), set[str], _RELAY_TIMEOUT_S)
-        except (OSError, EOFError):
+        except OSError, EOFError:
             raise FaultRefusedError(f"the relay has failed: {self.relay.exit_status_text()}") from None

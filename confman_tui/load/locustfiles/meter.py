@@ -356,7 +356,7 @@ def _plain_number(value: Any) -> float | None:
         return value
     try:
         number = float(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     return number if isfinite(number) else None
 

@@ -134,13 +134,13 @@ def send_frame(connection: Any, data: bytes) -> None:
     connection.sendall(len(data).to_bytes(4) + data)
 
 
-def incoming(connection: Any) -> Generator[Any, None, None]:
+def incoming(connection: Any) -> Generator[Any]:
     """Yield a socket's messages until the other side closes it or dies."""
     with contextlib.closing(frames(connection)) as received:
         yield from map(_decode, received)
 
 
-def frames(connection: Any) -> Generator[bytes, None, None]:
+def frames(connection: Any) -> Generator[bytes]:
     with contextlib.suppress(OSError), connection.makefile("rb") as stream:
         while (size := int.from_bytes(stream.read(4))) and len(data := stream.read(size)) == size:
             yield data

@@ -19,7 +19,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from math import sqrt
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from confman_tui.load.metrics.second_counts import SLICE_MS, TIMED_ARRIVALS_MS, OperationCounts
 from confman_tui.measurement.histogram import LatencyCounts
@@ -40,8 +40,6 @@ _OF_PART = _Tolerance(share=0.03, deviations=4.0)
 """For an operation or a node. A run has many of them, and so many chances of a false backlog."""
 _OF_KEEPING_UP = _Tolerance(share=0.01, deviations=2.0)
 """What is too little to correct the throughput may still show that a server did not keep up with a rate."""
-
-_Key = TypeVar("_Key")
 
 
 class Arrivals:
@@ -97,15 +95,15 @@ class Arrivals:
         return sum(count * min(max(shares[end_ms], 0.0), 1.0) for end_ms, count in self.by_slice.items())
 
 
-class BacklogMeter(Generic[_Key]):
+class BacklogMeter[Key]:
     """Measures the backlog of any group of a finished run's requests, which are counted by key."""
 
     def __init__(
         self,
         window: WindowTimes,
-        ok: Mapping[_Key, int],
-        latencies: Mapping[_Key, LatencyCounts],
-        arrivals: Mapping[_Key, Arrivals],
+        ok: Mapping[Key, int],
+        latencies: Mapping[Key, LatencyCounts],
+        arrivals: Mapping[Key, Arrivals],
     ) -> None:
         self._window = window
         self._window_s = window.length_s
@@ -117,7 +115,7 @@ class BacklogMeter(Generic[_Key]):
         """Return the backlog of all requests, even if it is too small to correct the throughput."""
         return self._backlog(list(self._arrivals), _OF_KEEPING_UP)
 
-    def _backlog(self, keys: list[_Key], tolerance: _Tolerance) -> int:
+    def _backlog(self, keys: list[Key], tolerance: _Tolerance) -> int:
         ok = sum(self._ok[key] for key in keys)
         negligible = max(tolerance.requests, tolerance.share * ok)
         if sum(self._arrivals[key].outstanding for key in keys) <= negligible or not self._window_s:
@@ -126,7 +124,7 @@ class BacklogMeter(Generic[_Key]):
         by_chance = tolerance.deviations * self._deviation_in_flight(keys, (ok - missing) / self._window_s)
         return missing if missing > max(negligible, by_chance) else 0
 
-    def raise_backlog(self, backlog: Counter[_Key], keys: list[_Key]) -> None:
+    def raise_backlog(self, backlog: Counter[Key], keys: list[Key]) -> None:
         """Raise the ``backlog`` of these keys until it adds up to that of their group. It goes first to the keys whose
         own successes fell short, and then to any that had requests in flight."""
         wanted = self._backlog(keys, _OF_PART if self._is_part(keys) else _OF_RUN)
@@ -138,7 +136,7 @@ class BacklogMeter(Generic[_Key]):
             room = {key: max(0, limit - backlog[key]) for key, limit in limits.items()}
             backlog.update(_shared_out(wanted - sum(backlog[key] for key in keys), room))
 
-    def _missing_successes(self, keys: list[_Key]) -> int:
+    def _missing_successes(self, keys: list[Key]) -> int:
         """Return how many of the successes are missing at the rate at which they arrived."""
         arrivals = Arrivals.merged(self._arrivals[key] for key in keys)
         if not arrivals.outstanding or self._is_too_short_for(keys):
@@ -154,10 +152,10 @@ class BacklogMeter(Generic[_Key]):
             rate = max(rate, (ended - ended_early) / (self._window_s - left_out_s))
         return max(0, round(ok - rate * self._window_s))
 
-    def _is_part(self, keys: list[_Key]) -> bool:
+    def _is_part(self, keys: list[Key]) -> bool:
         return len(keys) < len(self._arrivals)
 
-    def _deviation_in_flight(self, keys: list[_Key], rate: float) -> float:
+    def _deviation_in_flight(self, keys: list[Key], rate: float) -> float:
         """Estimate the standard deviation of the number of requests in flight, whose mean is the rate times the mean
         latency. In an open loop it scatters as far as latencies vary. A part's share of it scatters in any loop."""
         latencies = self._latencies_in_window(keys)
@@ -169,7 +167,7 @@ class BacklogMeter(Generic[_Key]):
         fastest_s, _ = _fastest_and_p95_s(latencies)
         return sqrt(rate * max(0.0, mean_s - fastest_s))
 
-    def _latencies_in_window(self, keys: list[_Key]) -> LatencyCounts:
+    def _latencies_in_window(self, keys: list[Key]) -> LatencyCounts:
         """Return the latencies of the successes that ended in the window."""
         arrivals = Arrivals.merged(self._arrivals[key] for key in keys)
         latencies = LatencyCounts.merged(arrivals.latencies_from_warmup, *(self._latencies[key] for key in keys))
@@ -180,7 +178,7 @@ class BacklogMeter(Generic[_Key]):
         """Return how much of the window had passed when a first request with this latency returned."""
         return max(0.0, self._window.first_user_s + latency_s - self._window.start_s)
 
-    def _is_too_short_for(self, keys: list[_Key]) -> bool:
+    def _is_too_short_for(self, keys: list[Key]) -> bool:
         """Return whether the server is so slow that no response could come in the window's first half, which leaves too
         little to compute a rate from. After a hang or in a queue, latencies differ by more than that half."""
         fastest_s, p95_s = _fastest_and_p95_s(LatencyCounts.merged(*(self._latencies[key] for key in keys)))
@@ -192,7 +190,7 @@ def _fastest_and_p95_s(latencies: LatencyCounts) -> tuple[float, float]:
     return fastest_us / 1e6, p95_us / 1e6
 
 
-def _shared_out(count: int, room: Mapping[_Key, int]) -> dict[_Key, int]:
+def _shared_out[Key](count: int, room: Mapping[Key, int]) -> dict[Key, int]:
     """Divide the count among the keys in proportion to their room, as far as there is any."""
     room_left = sum(room.values())
     count = min(count, room_left)

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
-from typing import Annotated, TypeVar
+from typing import Annotated
 
 from msgspec import Meta, Struct, structs
 
@@ -48,10 +48,8 @@ CountsBySlice = Annotated[
 FailureKey = tuple[OperationKind, Cause, Text]
 """The operation, why it failed, and the normalised text."""
 
-_Key = TypeVar("_Key", bound=Hashable)
 
-
-def add_counts(into: dict[_Key, int], counts: Mapping[_Key, int]) -> None:
+def add_counts[Key: Hashable](into: dict[Key, int], counts: Mapping[Key, int]) -> None:
     if not into:
         into.update(counts)
         return
@@ -265,7 +263,7 @@ def request_counts(by_name: Mapping[str, Mapping[OperationKind, OperationCounts]
     return {name: sum(counts.requests for counts in sent.values()) for name, sent in by_name.items()}
 
 
-def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, OperationCounts]) -> None:
+def _add_operations[Key: Hashable](into: dict[Key, OperationCounts], added: Mapping[Key, OperationCounts]) -> None:
     for kind, counts in added.items():
         whole = into.setdefault(kind, OperationCounts())
         add_counts(whole.latencies, counts.latencies)

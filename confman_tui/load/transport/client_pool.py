@@ -7,34 +7,32 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.systems.interface import HttpRequest
 
-_Response_co = TypeVar("_Response_co", covariant=True)
 
-
-class RequestClient(Protocol[_Response_co]):
+class RequestClient[Response](Protocol):
     """Sends one request at a time to one node, over HTTP or gRPC."""
 
-    def send_request(self, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float) -> _Response_co: ...
+    def send_request(self, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float) -> Response: ...
 
     def close(self) -> None: ...
 
 
-class ClientPool(Generic[_Response_co]):
+class ClientPool[Response]:
     """Sends the requests of one thread's greenlets."""
 
-    _connect: Callable[[str, ClientOptions], RequestClient[_Response_co]]
+    _connect: Callable[[str, ClientOptions], RequestClient[Response]]
 
     def __init__(self, options: ClientOptions) -> None:
         self._options = options
-        self._idle = defaultdict[str, list[RequestClient[_Response_co]]](list)
+        self._idle = defaultdict[str, list[RequestClient[Response]]](list)
 
     def send_request(
         self, node: str, request: HttpRequest, auth_headers: Mapping[str, str], deadline: float
-    ) -> _Response_co:
+    ) -> Response:
         """Send a request once to a base URL and read the response by ``deadline`` (`time.perf_counter`). Without a
         response within the limits, close the connection and raise OSError, HTTPParseError or GrpcError."""
         idle = self._idle[node]

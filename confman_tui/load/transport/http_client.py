@@ -86,7 +86,7 @@ class _HttpConnection(NodeSocket):
                 self._parser = httptools.HttpResponseParser(self)
             self.send(start + lines + end, deadline)
             return self._read_response(deadline)
-        except (httptools.HttpParserError, httptools.HttpParserUpgrade):
+        except httptools.HttpParserError, httptools.HttpParserUpgrade:
             self._keep_alive = False
             raise HTTPParseError("malformed response", 0) from None
         finally:

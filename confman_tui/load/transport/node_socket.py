@@ -191,7 +191,7 @@ class NodeSocket:
             if sent < len(data):
                 self.socket.settimeout(time_left_s)
                 self.socket.sendall(memoryview(data)[sent:])
-        except (BrokenPipeError, ConnectionResetError):
+        except BrokenPipeError, ConnectionResetError:
             pass
 
     def receive(self, deadline: float) -> bytes:

@@ -79,7 +79,7 @@ def _message_in(body: str) -> str:
     try:
         document = json.loads(body)
         messages = dict.fromkeys(filter(None, _messages_of(document)))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return body
     if messages or not isinstance(document, dict):
         return ": ".join(messages)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import cycle
-from typing import TypeVar
 
 import msgspec
 
@@ -27,10 +26,9 @@ _POINTS_PER_AGE_LINE = 16
 _CAUSE_ROLES = {cause: f"cause-{cause.name.lower()}" for cause in Cause}
 
 
-_S = TypeVar("_S", bound=RequestStep | SecondsBucket | StreamSample)
-
-
-def sample_points(samples: Sequence[_S], origin: float, value: Callable[[_S], float | None]) -> list[Point | None]:
+def sample_points[S: RequestStep | SecondsBucket | StreamSample](
+    samples: Sequence[S], origin: float, value: Callable[[S], float | None]
+) -> list[Point | None]:
     """Return a line of steps: level at ``value(sample)`` for each sample's period, since a slope would show values that
     were not measured. None marks a gap in the samples or the values."""
     points: list[Point | None] = []
@@ -107,8 +105,8 @@ def _oldest_request_ages(waits: WaitLog, origin: float, end: float) -> list[Poin
     return points
 
 
-def failure_lines(
-    samples: Sequence[_S], origin: float, rates: Callable[[_S], Mapping[Cause, float]]
+def failure_lines[S: RequestStep | SecondsBucket | StreamSample](
+    samples: Sequence[S], origin: float, rates: Callable[[S], Mapping[Cause, float]]
 ) -> dict[Cause, Line]:
     """Return stacked bars of failures per second, for each cause that occurred."""
     corners_by_cause: dict[Cause, list[Point]] = {cause: [] for cause in Cause}

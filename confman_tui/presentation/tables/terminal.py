@@ -61,6 +61,6 @@ def terminal_of(stream: TextIO) -> Terminal | None:
         return None
     try:
         columns = os.get_terminal_size(stream.fileno()).columns
-    except (OSError, ValueError):
+    except OSError, ValueError:
         columns = 0
     return Terminal(max(_MIN_WIDTH, columns or MAX_TABLE_WIDTH), not os.environ.get("NO_COLOR"))

@@ -225,7 +225,7 @@ def _step_down(t_by_metric: dict[int, _ByPattern]) -> dict[int, _JointResult]:
 
 
 def _larger_in_each_pattern(first: _ByPattern, second: _ByPattern) -> _ByPattern:
-    return list(map(max, first, second))
+    return list(map(max, first, second, strict=True))
 
 
 def _share_reaching(maxima: _ByPattern, observed: float) -> float:

@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import reduce
 from itertools import chain
 from statistics import median
-from typing import Any, TypeVar
+from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.polling_mode import MonitoringLoad
@@ -66,7 +66,6 @@ _JOINED_FIELDS = (
     "write_pauses_s",
 )
 """The fields in which the parent has the items of all repeats, one repeat after the other."""
-_Value = TypeVar("_Value")
 
 
 def repetitions_of(result: ScenarioResult) -> tuple[Repetition, ...]:
@@ -152,7 +151,7 @@ def _missed_elections(parts: Sequence[ScenarioResult]) -> int | None:
     return total
 
 
-def _last_set(values: Iterable[_Value | None]) -> _Value | None:
+def _last_set[Value](values: Iterable[Value | None]) -> Value | None:
     """Return the last value that is neither None nor empty."""
     set_values = [value for value in values if value]
     return set_values[-1] if set_values else None

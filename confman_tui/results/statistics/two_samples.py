@@ -194,12 +194,12 @@ class _Differences:
             pivot = self._pivot(starts, ends)
             below_pivot = [bisect_left(self._new, old + pivot) for old in self._old]
             if index < sum(below_pivot):
-                ends = list(map(min, ends, below_pivot))
+                ends = list(map(min, ends, below_pivot, strict=True))
                 continue
             up_to_pivot = [bisect_right(self._new, old + pivot) for old in self._old]
             if index < sum(up_to_pivot):
                 return pivot / self._scale
-            starts = list(map(max, starts, up_to_pivot))
+            starts = list(map(max, starts, up_to_pivot, strict=True))
         rows = zip(self._old, starts, ends, strict=True)
         remaining = sorted(new - old for old, start, end in rows for new in self._new[start:end])
         return remaining[index - sum(starts)] / self._scale

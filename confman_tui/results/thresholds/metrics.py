@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from enum import Enum, StrEnum
-from typing import TypeVar
 
 import msgspec
 
@@ -19,7 +18,6 @@ PERCENTILE = "p"
 """The name of the percentile aggregation, as in ``p(99)``."""
 ELECTION_CAUSES = tuple(cause.value for cause in ElectionCause)
 """The aggregations that count the elections of one cause."""
-_Row = TypeVar("_Row")
 _DISTRIBUTION_AGGREGATIONS = ("avg", "min", "med", "max", PERCENTILE)
 
 
@@ -40,7 +38,7 @@ class NamedRequests(msgspec.Struct, frozen=True):
     def __str__(self) -> str:
         return f"'{self.name}'"
 
-    def matching_rows(self, rows: Mapping[str, _Row]) -> list[_Row]:
+    def matching_rows[Row](self, rows: Mapping[str, Row]) -> list[Row]:
         """Return the matching values of statistics that are keyed by request type and name."""
         return [row for label, row in rows.items() if self.name in (label, label.partition(" ")[2])]
 

@@ -161,7 +161,7 @@ class RequestWindow:
         if self._needs_mean or self._wanted_percentiles:
             self._latency_count += sign * sum(latencies.values())
         if self._needs_mean:
-            self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values()))
+            self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values(), strict=True))
         if self._wanted_percentiles:
             if self._window_s is None:
                 self._whole_run_latencies.add(latencies)
@@ -181,7 +181,7 @@ class RequestWindow:
         counts by their µs."""
         if percent is not None:
             return self._percentiles_with(waits, [percent])[0]
-        waited_us = sum(map(mul, waits.keys(), waits.values()))
+        waited_us = sum(map(mul, waits.keys(), waits.values(), strict=True))
         return (self._latency_sum_us + waited_us) / (self._latency_count + sum(waits.values()))
 
 

@@ -11,19 +11,17 @@ from bisect import bisect_right
 from collections import deque
 from copy import copy
 from dataclasses import dataclass, replace
-from typing import Generic, TypeVar
 
 from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 
-V = TypeVar("V")
 MAX_RECORDS = 5_000
 """How many of the latest faults, elections and other records are retained, per kind."""
 _MAX_OLD_TERM_S = 2.0
 """How long a new leader may be reported with the old term."""
 
 
-class Track(Generic[V]):
+class Track[V]:
     """The history of a changing value; times are epoch seconds from a clock that never jumps."""
 
     MAX_CHANGES = 20_000

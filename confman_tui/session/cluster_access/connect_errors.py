@@ -76,7 +76,7 @@ async def check_access(settings: Settings, client: ClusterClient, view: ClusterV
     try:
         async with asyncio.timeout(LOGIN_TIMEOUT_S):
             response = await client.invoke(node, client.system.status_request)
-    except (ClusterError, TimeoutError):
+    except ClusterError, TimeoutError:
         return
     if response.outcome.meaning not in UNKNOWN_CLIENT or await _cannot_check_tokens(settings, client.system, node):
         return

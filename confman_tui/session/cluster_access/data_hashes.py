@@ -131,7 +131,7 @@ async def _hashes_at_one_revision(
             return "it has compacted the others' latest revision"
         return await _request_data_hash(cluster, data_hash, url, revision)
 
-    return await asyncio.gather(*map(at_revision, urls, latest))
+    return await asyncio.gather(*map(at_revision, urls, latest, strict=False))
 
 
 async def _request_data_hash(
@@ -145,5 +145,5 @@ async def _request_data_hash(
         return data_hash.parse(response.body)
     except ClusterError as error:
         return str(error)
-    except (ValueError, KeyError, TypeError, RecursionError):
+    except ValueError, KeyError, TypeError, RecursionError:
         return "malformed response"

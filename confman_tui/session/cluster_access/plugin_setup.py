@@ -110,7 +110,7 @@ async def _status_of(client: ClusterClient, node: str, timeout_s: float) -> Stat
             return await client.status(node)
     except PluginCallError:
         raise
-    except (ClusterError, TimeoutError):
+    except ClusterError, TimeoutError:
         return None
 
 
@@ -119,10 +119,10 @@ async def _serves_read(client: ClusterClient, node: str, timeout_s: float) -> bo
     try:
         async with asyncio.timeout(timeout_s):
             await client.get_entry(node, PROBE_NAMESPACE, "key-none")
-    except (NotReplicatedError, RejectedError, RedirectedAwayError):
+    except NotReplicatedError, RejectedError, RedirectedAwayError:
         return False
     except PluginCallError:
         raise
-    except (ClusterError, TimeoutError):
+    except ClusterError, TimeoutError:
         return None
     return True

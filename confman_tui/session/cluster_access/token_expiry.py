@@ -50,6 +50,6 @@ async def _token_ttl_s(client: ClusterClient, node: str) -> float | None:
                 return None if expiry is None else expiry - time.time()
     except PluginCallError:
         raise
-    except (ClusterError, ValueError, TypeError, TimeoutError):  # the token may not look itself up
+    except ClusterError, ValueError, TypeError, TimeoutError:  # the token may not look itself up
         pass
     return None

@@ -116,7 +116,7 @@ class EventsWriter:
             at, event = self._queued_events.popleft()
             try:
                 yield self._codec.encode(at, event)
-            except (TypeError, ValueError):
+            except TypeError, ValueError:
                 self.dropped_events += 1
                 continue
             yield b"\n"

@@ -6,7 +6,6 @@ import contextlib
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from pathlib import Path
-from typing import Generic, TypeVar
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.node_logs import BoundedLog
@@ -26,13 +25,12 @@ from confman_tui.settings.command_table import DRILL
 
 _MAX_LOG_CHARS = 1_000_000
 MakeSession = Callable[[Settings, Sink, MakeLocalCluster], Session]
-_Result_co = TypeVar("_Result_co", covariant=True)
 
 
-class StoppableRunner(ABC, Generic[_Result_co]):
+class StoppableRunner[Result](ABC):
     """Runs one `FreshRun` after another on an event loop. `stop` and `abandon` may be called from any thread."""
 
-    result: _Result_co
+    result: Result
     """Of the runs so far."""
 
     def __init__(self) -> None:
@@ -45,13 +43,13 @@ class StoppableRunner(ABC, Generic[_Result_co]):
         self._session: Session | None = None
         self._stop_on_loop: Callable[[], None] = lambda: None
 
-    async def run(self) -> _Result_co:
+    async def run(self) -> Result:
         """Run to the end. Raises UsageError or ClusterError if the first run's cluster can't be used."""
         self._stop_on_loop = threadsafe(self._interrupt_session)
         return await self._run_all()
 
     @abstractmethod
-    async def _run_all(self) -> _Result_co: ...
+    async def _run_all(self) -> Result: ...
 
     def stop(self, *, interrupted: bool = False) -> None:
         """End the present run, and keep the results so far; ``interrupted`` says that a signal did so."""

@@ -11,7 +11,6 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 import psutil
 
@@ -24,8 +23,6 @@ from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.local_nodes import NodeIdentifier, bridged_nodes, local_nodes, processes_of
 from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.session.events import CpuUseSampled, Sink
-
-_Key = TypeVar("_Key", tuple[str, int], int, str)
 
 PERIOD_S = 1.0
 """Seconds between CPU readings."""
@@ -214,7 +211,9 @@ def _start_times(processes: Mapping[str, psutil.Process]) -> dict[str, float]:
     return starts
 
 
-def _collect_cpu_times(processes: dict[_Key, psutil.Process], cpu_s_by_pid: dict[int, float]) -> None:
+def _collect_cpu_times[Key: (tuple[str, int], int, str)](
+    processes: dict[Key, psutil.Process], cpu_s_by_pid: dict[int, float]
+) -> None:
     """Add each process's CPU seconds to ``cpu_s_by_pid``, and remove exited processes from ``processes``."""
     for key, process in list(processes.items()):
         cpu = _cpu_s(process)

@@ -256,7 +256,7 @@ class StreamMonitor:
                 await revoke_registered(client, requests, namespace)
             if self.watchers:
                 await requests.run_on_leader(client.delete_entry, namespace, self._watched_key)
-        except (ClusterError, StoppedError):
+        except ClusterError, StoppedError:
             if self.leases:
                 self._emit_notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
 

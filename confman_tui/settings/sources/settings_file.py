@@ -86,7 +86,7 @@ def read_toml(path: Path, file_kind: str, example: str) -> dict[str, object] | N
     ``example`` as a sample of a valid line."""
     try:
         return _parse_toml(path, read_text(path, file_kind), file_kind, example)
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except OSError as error:
         raise UsageError(f"{path}: can't be read: {error.strerror or error}") from error

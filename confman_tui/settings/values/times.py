@@ -98,6 +98,6 @@ def parse_past_time(value: str) -> float:
         if (ago := _parse_duration(written)) is not None and ago >= 0:
             return time.time() - float(ago)
         return datetime.fromisoformat(written.upper()).timestamp()
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         allowed = "a time ago (90m, 2h, 7d, 4w), a day (2026-11-24) or a day and a time (2026-11-24T13:30)"
         raise ValueError(f"{quote_input(value)} must be {allowed}") from None

@@ -65,7 +65,7 @@ def machine() -> dict[str, Any]:
 def _memory_bytes() -> int | None:
     try:
         return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -42,7 +42,6 @@ _SHORT_REASONS_BY_OLD_TEXT = {
     "the program was ended while it ran": Reason.INTERRUPTED,
 }
 """The short label of an exit reason, by a phrase in the text that old releases saved for the reason."""
-_T = TypeVar("_T")
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:
@@ -90,9 +89,9 @@ def read_json(path: Path, file_kind: str) -> Any:
         return json.loads(decode_text(data))
 
 
-def from_json(fields: object, model_class: type[_T]) -> _T:
+def from_json[T](fields: object, model_class: type[T]) -> T:
     """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
-    value: _T = with_legacy_reasons_fixed(msgspec.convert(fields, model_class))
+    value: T = with_legacy_reasons_fixed(msgspec.convert(fields, model_class))
     _check_numbers(msgspec.to_builtins(value))
     return value
 

@@ -70,7 +70,7 @@ def _origin_of(header: str) -> float | None:
         return None
     try:
         return datetime.fromisoformat(found[1]).timestamp()
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return None
 
 

@@ -93,7 +93,7 @@ def _digest_of(path: Path) -> str:
 def _read_digests(output_dir: Path) -> dict[str, str]:
     try:
         return msgspec.json.decode((output_dir / DIGESTS_NAME).read_bytes(), type=dict[str, str])
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return {}
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from typing import TypeVar, get_args
+from typing import get_args
 
 import msgspec
 
@@ -23,7 +23,6 @@ from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.storage.runs.saved_health import HealthAwareDecoder
 
-_T = TypeVar("_T")
 _MAX_SLICED_SECONDS = 1_000
 """The report of a longer run draws whole seconds."""
 
@@ -48,7 +47,7 @@ class OpenedRun:
     def __post_init__(self) -> None:
         self.early_elections = EarlyElections(self.stored.folder)
 
-    def read_or_default(self, reader: Callable[[], _T], default: _T) -> _T:
+    def read_or_default[T](self, reader: Callable[[], T], default: T) -> T:
         """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
         try:
             return reader()

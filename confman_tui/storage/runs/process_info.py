@@ -73,7 +73,7 @@ def commit_of(folder: Path) -> tuple[str, str]:
         for above in (here, *here.parents):
             if (found := _git_folder(above / ".git")) is not None:
                 return _head_commit_and_branch(found)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         pass  # an unreadable repository counts as none, and a folder that was removed has none
     return "", ""
 

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from confman_tui.history.finding import Finding
 from confman_tui.results.manifest import manifest_fields_of, series_run_metrics, with_verdict_of
@@ -22,8 +22,6 @@ from confman_tui.storage.files.published import publishing
 from confman_tui.storage.files.series_files import save_series, series_paths
 from confman_tui.storage.files.summary import result_paths, save_result
 from confman_tui.storage.runs.run_folder import RunFolder
-
-_Parent = TypeVar("_Parent", DrillResult, RunSeries)
 
 
 @dataclass(slots=True)
@@ -79,7 +77,9 @@ class ResultWriter:
         """Save and publish a series, and return it with the file names, and a finding for each that is missing."""
         return self._with_write_errors(series, partial(ResultWriter._write_series, manifest_changes=manifest_changes))
 
-    def _with_write_errors(self, parent: _Parent, write: Callable[[ResultWriter, _Parent], _Parent]) -> _Parent:
+    def _with_write_errors[Parent: (DrillResult, RunSeries)](
+        self, parent: Parent, write: Callable[[ResultWriter, Parent], Parent]
+    ) -> Parent:
         """Write the files and, if one fails, once more: the verdict in the others must say that it is missing."""
         errors: list[str] = []
         parent = write(replace(self, report_error=errors.append), parent)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from os.path import commonprefix
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 from urllib.parse import quote
 
 from confman_tui.systems.base64_value import EncodedValue, base64_of, text_of
@@ -40,8 +40,6 @@ from confman_tui.systems.interface import (
 from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.members import MemberList, RaftMember
 from confman_tui.systems.vitals import Vitals, unsigned
-
-_T = TypeVar("_T")
 
 _NO_HEADERS: Final[dict[str, str]] = {}
 _CONSISTENT: Final = "consistent"
@@ -187,7 +185,7 @@ class Consul:
             learns = f"Suffrage:Nonvoter ID:{agent['Config']['NodeID']} " in raft["latest_configuration"]
             servers = tuple(map(line, _SERVER_ID.findall(raft["latest_configuration"])))
             version, intended_voters = line(agent["Config"]["Version"]), unsigned(member["Tags"].get("expect"))
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             outcome = self.outcome(code, body)
             if outcome.meaning in UNKNOWN_CLIENT:
                 denied = outcome.meaning is Meaning.FORBIDDEN
@@ -428,7 +426,7 @@ class _ConsulStatusReader:
         no such list."""
         try:
             votes = [one["Voter"] for one in json.loads(servers_body)["Servers"] if one["Address"] == known.member]
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             self._may_list_servers = False
             return known
         return replace(known, ready=bool(votes), learner=bool(votes) and not any(votes))
@@ -494,7 +492,7 @@ class _ConsulRead:
             raise ValueError("no key") from error
 
 
-def _prefix_listing(
-    key_prefix: str, query: str, convert_item: Callable[[Any], _T | None], consistency: str = _CONSISTENT
-) -> Listing[_T]:
+def _prefix_listing[T](
+    key_prefix: str, query: str, convert_item: Callable[[Any], T | None], consistency: str = _CONSISTENT
+) -> Listing[T]:
     return JsonListing(f"{_kv_path(key_prefix)}?{query}&{consistency}", convert_item)

@@ -9,7 +9,7 @@ import re
 from base64 import b64decode, b64encode
 from binascii import b2a_base64
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS
 from confman_tui.systems.base64_value import EncodedValue, base64_of, text_of
@@ -43,8 +43,6 @@ from confman_tui.systems.interface import (
 )
 from confman_tui.systems.json_list import ListParser
 from confman_tui.systems.members import MemberList, RaftMember
-
-_T = TypeVar("_T")
 
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
@@ -442,23 +440,23 @@ class _PagedEntries:
         return ()
 
 
-class _PrefixCounts(Generic[_T]):
+class _PrefixCounts[T]:
     """A `Listing` that counts the keys under each prefix in one transaction; `end` returns the converted counts."""
 
-    def __init__(self, prefixes: Sequence[str], convert_counts: Callable[[Sequence[int]], Sequence[_T]]) -> None:
+    def __init__(self, prefixes: Sequence[str], convert_counts: Callable[[Sequence[int]], Sequence[T]]) -> None:
         self._prefix_count = len(prefixes)
         self._convert_counts = convert_counts
         body = {"success": [{"request_range": {**_prefix_range(one), "count_only": True}} for one in prefixes]}
         self.request: HttpRequest | None = _request("/v3/kv/txn", body)
         self._body = b""
 
-    def feed(self, data: bytes) -> Sequence[_T]:
+    def feed(self, data: bytes) -> Sequence[T]:
         self._body += data
         if len(self._body) > _MAX_ERROR_BYTES:
             raise ValueError("no numbers")
         return ()
 
-    def end(self) -> Sequence[_T]:
+    def end(self) -> Sequence[T]:
         self.request = None
         responses = json_object_or_empty(self._body).get("responses")
         if not isinstance(responses, list) or len(responses) != self._prefix_count:

@@ -7,14 +7,13 @@ import sys
 import traceback
 from collections.abc import Callable, Generator, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 from urllib.parse import quote
 
 from confman_tui import plugin as public
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, message_line
 
-_T = TypeVar("_T")
 NO_HEADERS: Final[dict[str, str]] = {}
 _METHODS_WITH_SECRETS: Final = ("headers", "login")
 _LATER_METHODS: Final = ("follower_contacts", "has_expired", "get_own_copy")
@@ -44,7 +43,7 @@ class PluginGuard:
     def __init__(self, plugin: public.Plugin) -> None:
         self._plugin = plugin
 
-    def call(self, method: str, convert: Callable[[Any], _T], *arguments: object) -> _T:
+    def call[T](self, method: str, convert: Callable[[Any], T], *arguments: object) -> T:
         """Call a method that yields nothing, and return its result as checked by ``convert``."""
         try:
             return convert(getattr(self._plugin, method)(*arguments))
@@ -61,9 +60,9 @@ class PluginGuard:
         """Call a method that returns a request."""
         return self.call(method, request_of, *arguments)
 
-    def steps(
-        self, method: str, convert: Callable[[Any], _T], *arguments: object
-    ) -> Generator[Step, public.Response, _T]:
+    def steps[T](
+        self, method: str, convert: Callable[[Any], T], *arguments: object
+    ) -> Generator[Step, public.Response, T]:
         """Run a method that yields requests, and return its result as checked by ``convert``. Errors of ``convert``
         that are about the cluster (ClusterError) pass unchanged."""
         try:
@@ -83,10 +82,10 @@ class PluginGuard:
         """Return the first request that a method yields."""
         return self.call(method, _first_request, *arguments)
 
-    def parse(self, method: str, body: bytes, convert: Callable[[Any], _T], *arguments: object) -> _T:
+    def parse[T](self, method: str, body: bytes, convert: Callable[[Any], T], *arguments: object) -> T:
         """Run a method that yields exactly one request, given the body of its successful response."""
 
-        def finish(steps: public.Steps[object]) -> _T:
+        def finish(steps: public.Steps[object]) -> T:
             next(steps)
             try:
                 steps.send(public.Response(200, body))

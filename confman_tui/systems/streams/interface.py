@@ -5,12 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Generator, Sequence
 from enum import IntEnum
-from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 from confman_tui.systems.cas import MALFORMED as MALFORMED
 from confman_tui.systems.interface import HttpRequest
-
-_T = TypeVar("_T")
 
 
 class CallResponse(NamedTuple):
@@ -24,7 +22,7 @@ class CallResponse(NamedTuple):
         return json.loads(self.body)
 
 
-Call: TypeAlias = Generator[HttpRequest, CallResponse, _T]
+type Call[T] = Generator[HttpRequest, CallResponse, T]
 """Yields requests, is sent their responses, and returns the result. A bad response raises one of `cas.MALFORMED`."""
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TypeVar
 
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.core.text.numbers import counted
@@ -20,7 +19,6 @@ from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
 from confman_tui.tui.screens.forms import DrillDialog
 
-_Preview = TypeVar("_Preview")
 _RESTART_TEXT = "There is no --restart-cmd, so this would run:"
 
 
@@ -159,7 +157,7 @@ class FaultActions(BaseApp):
 
         self._preview(dry_run, confirm)
 
-    def _preview(self, dry_run: Callable[[], _Preview], on_done: Callable[[_Preview], None]) -> None:
+    def _preview[Preview](self, dry_run: Callable[[], Preview], on_done: Callable[[Preview], None]) -> None:
         """Call ``dry_run`` on a thread, because finding a process is slow. A refusal becomes a toast."""
 
         async def work() -> None:

@@ -114,7 +114,7 @@ class RequestColumn:
         if self.latencies_us is None:
             self.latencies_us = ColumnLatencies(*latencies_us)
         else:
-            self.latencies_us = ColumnLatencies(*map(max, latencies_us, self.latencies_us))
+            self.latencies_us = ColumnLatencies(*map(max, latencies_us, self.latencies_us, strict=True))
 
 
 class RequestColumns:

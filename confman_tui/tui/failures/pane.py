@@ -132,4 +132,6 @@ def _table_lines(groups: Sequence[FailureGroup], names: NodeNames) -> list[str]:
         node = keep_end(node_text(group, names), _MAX_NODE_WIDTH)
         rows.append((f"{group.count:,}", CAUSE_TEXT[group.cause], node, time_text(group.last_at), reply_text(group)))
     count_width, *widths = (max(map(cell_len, column)) for column in zip(*rows, strict=True))
-    return ["  ".join([count.rjust(count_width), *map(pad, texts, widths)]).rstrip() for count, *texts in rows]
+    return [
+        "  ".join([count.rjust(count_width), *map(pad, texts, widths, strict=False)]).rstrip() for count, *texts in rows
+    ]

@@ -28,7 +28,7 @@ def find_marks(store: RunStore, run_ids: Sequence[str], is_wanted: Callable[[], 
                 continue
             tried_suites.add(suite)
             compared = load_comparison_with_previous(store, run_id, with_its_suite=True)
-        except (UsageError, OSError):
+        except UsageError, OSError:
             continue
         if isinstance(compared, ComparedSuites):
             for comparison in compared.comparisons:

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import ClassVar, TypeVar, cast
+from typing import ClassVar, cast
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -34,7 +34,6 @@ from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.text import clean
 
 _Comparison = RunComparison | ComparedSuites
-_Read = TypeVar("_Read")
 _MAX_WAIT_NOTICE_S = 60.0
 
 
@@ -79,8 +78,8 @@ class SavedRunTasks:
 
         self.screen.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True)
 
-    def read_and_show(
-        self, read: Callable[[], _Read], dialog_of: Callable[[_Read], Dialog[None]], group: str, meanwhile: str = ""
+    def read_and_show[Read](
+        self, read: Callable[[], Read], dialog_of: Callable[[Read], Dialog[None]], group: str, meanwhile: str = ""
     ) -> None:
         """Call ``read`` on a thread, and open the dialog of its result; or say why nothing may be read now.
         ``meanwhile`` is shown until then."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import ClassVar, Generic, TypeVar
+from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -16,10 +16,8 @@ from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import clean
 
-Choice = TypeVar("Choice")
 
-
-class ChoiceDialog(Dialog[Choice], Generic[Choice]):
+class ChoiceDialog[Choice](Dialog[Choice]):
     """Offers (label, value) choices, and returns the chosen value or None."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q", "dismiss_dialog", "Close", show=False)]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import ClassVar, Protocol, TypeVar, cast
+from typing import ClassVar, Protocol, cast
 
 from rich.style import Style
 from textual.binding import Binding, BindingType
@@ -16,8 +16,6 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys, border_line
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
-
-Result = TypeVar("Result")
 
 
 class DialogHost(Protocol):
@@ -46,7 +44,7 @@ class Box(VerticalScroll):
         self.screen.refresh()  # its blank rows have changed
 
 
-class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
+class Dialog[Result](ModalScreen[Result], ScreenUnderDialogs[Result]):
     """Base of all dialogs: a modal screen with keys to close, copy and take a screenshot."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

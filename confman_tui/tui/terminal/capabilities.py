@@ -47,7 +47,7 @@ def _pipe_to(command: Sequence[str], text: str) -> bool:
         ended = subprocess.run(
             command, input=text.encode(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, timeout=_COPY_TIMEOUT_S
         )
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return False
     return ended.returncode == 0
 

@@ -39,7 +39,7 @@ _last_built: list[tuple[Sequence[object], Headline]] = []
 
 def _headline(build: Callable[[], Headline], *sources: object) -> Headline:
     """Return what ``build`` makes of the ``sources``. It is built only if they have changed, not for each frame."""
-    if not any(len(known) == len(sources) and all(map(is_, known, sources)) for known, _ in _last_built):
+    if not any(len(known) == len(sources) and all(map(is_, known, sources, strict=True)) for known, _ in _last_built):
         _last_built[:] = [(sources, build())]
     return _last_built[0][1]
 

@@ -76,7 +76,7 @@ class TierOwner:
     def this_program(cls) -> TierOwner:
         try:
             user = getpass.getuser()
-        except (OSError, KeyError, ImportError):
+        except OSError, KeyError, ImportError:
             user = str(os.getuid())
         since = datetime.now().astimezone().isoformat(timespec="seconds")
         pid = os.getpid()
@@ -97,7 +97,7 @@ class TierOwner:
                 item.get("process_table", ""),
                 item.get("identity", ""),
             )
-        except (ValueError, KeyError, TypeError, RecursionError):
+        except ValueError, KeyError, TypeError, RecursionError:
             return None
         texts = (owner.user, owner.host, owner.since, owner.process_table, owner.identity)
         numbers = type(owner.pid) is int and type(owner.started) in (int, float)
@@ -161,7 +161,7 @@ class TierOwner:
             return self != other  # its renewals decide
         try:
             return self != other and datetime.fromisoformat(self.since) >= datetime.fromisoformat(other.since)
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             return False
 
     def __str__(self) -> str:

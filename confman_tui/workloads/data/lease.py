@@ -357,7 +357,7 @@ class TierLease:
                 requests = LeaderRequests(self._leader_of, stall_timeout_s=retry_for_s)
                 await self._delete_own_claim(requests)
                 await remove_marks(self._client, requests, self._tier, self._owner)
-        except (ClusterError, TimeoutError):
+        except ClusterError, TimeoutError:
             return False
         finally:
             self.release_local_lock()

@@ -7,7 +7,6 @@ import json
 import secrets
 from collections.abc import Awaitable, Collection
 from contextlib import suppress
-from typing import TypeVar
 
 from confman_tui.clients.errors import RejectedError, UnknownSystemError
 from confman_tui.clients.key_by_key import KeyByKeyClient
@@ -19,7 +18,6 @@ from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Entry, Meaning, message_line
 from confman_tui.workloads.data.lagging_reads import read_attempts
 
-_T = TypeVar("_T")
 _RETRY_DELAYS_S = (0.3, 1.0)
 """A mismatch must occur three times: a stale read or an election can cause one."""
 _NEVER_APPLIED_TEXT = "; either the plug-in is wrong, or the store acknowledges what it does not apply in time"
@@ -56,7 +54,7 @@ async def check_round_trip(
                 f"the plug-in {client.system.facts.name} failed its round trip on a test key, so nothing was seeded; "
                 f"{mismatch}{left}"
             ) from None
-        except (ClusterError, asyncio.CancelledError):
+        except ClusterError, asyncio.CancelledError:
             await _remove(client, leader_of, key)
             raise
 
@@ -123,7 +121,7 @@ class _RoundTrip:
         self._values.append(value)
         return value
 
-    async def _succeed(self, step: str, request: Awaitable[_T]) -> _T:
+    async def _succeed[T](self, step: str, request: Awaitable[T]) -> T:
         try:
             return await request
         except (RejectedError, UnknownSystemError) as error:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from typing import Generic, TypeVar
 
 import msgspec
 
@@ -19,8 +18,6 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems.streams import STREAMS
 from confman_tui.systems.streams.interface import MALFORMED, Call, CallResponse
 
-_T = TypeVar("_T")
-
 MAX_REQUESTS_IN_FLIGHT = 16
 """Open watches don't count toward this limit."""
 RETRY_DELAY_S = 0.1
@@ -33,7 +30,7 @@ def stream_connections(watchers: int, leases: int) -> int:
     return watchers + 2 * MAX_REQUESTS_IN_FLIGHT if watchers or leases else 0
 
 
-async def send_call(client: ClusterClient, node: str, call: Call[_T], max_response_bytes: int = bounds.MB) -> _T:
+async def send_call[T](client: ClusterClient, node: str, call: Call[T], max_response_bytes: int = bounds.MB) -> T:
     """Run ``call``, which yields requests and gets responses, on a node; return its result. Raises ClusterError."""
     try:
         request = next(call)
@@ -50,15 +47,15 @@ async def send_call(client: ClusterClient, node: str, call: Call[_T], max_respon
                     error = KeyReadOnlyError(f"{response.status} from {node}: the token needs session:write")
                 raise error from None
     except StopIteration as done:
-        result: _T = done.value
+        result: T = done.value
         return result
 
 
-class CallAttempt(msgspec.Struct, Generic[_T], frozen=True):
+class CallAttempt[T](msgspec.Struct, frozen=True):
     node: str
     start: float
     end: float
-    result: _T | None
+    result: T | None
     """None if the call failed, which the checks treat as indeterminate."""
 
     def to_operation(
@@ -93,12 +90,12 @@ class StreamCaller:
         """Return the member at position ``turn`` of a round robin over `members`."""
         return self.members[turn % len(self.members)]
 
-    async def attempt(self, turn: int, call: Call[_T], timeout_s: float) -> CallAttempt[_T]:
+    async def attempt[T](self, turn: int, call: Call[T], timeout_s: float) -> CallAttempt[T]:
         """Try a call once on ``member(turn)`` or the next usable member. Waiting for a connection is not timed."""
         async with self._request_slots:
             return await self.attempt_now(await self._wait_for_usable_member(turn, timeout_s), call, timeout_s)
 
-    async def attempt_now(self, node: str, call: Call[_T], timeout_s: float) -> CallAttempt[_T]:
+    async def attempt_now[T](self, node: str, call: Call[T], timeout_s: float) -> CallAttempt[T]:
         """Try a call once on ``node``, without waiting for a free connection."""
         start, result = self.clock(), None
         try:

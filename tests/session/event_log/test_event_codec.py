@@ -29,7 +29,7 @@ def same(one, other):
     if isinstance(one, Mapping):
         return set(one) == set(other) and all(same(one[key], other[key]) for key in one)
     if isinstance(one, tuple):
-        return type(other) is type(one) and len(one) == len(other) and all(map(same, one, other))
+        return type(other) is type(one) and len(one) == len(other) and all(map(same, one, other, strict=True))
     if all_names := field_names(type(one)):
         names = [name for name in all_names if name != "latencies"]
         return type(one) is type(other) and all(same(getattr(one, name), getattr(other, name)) for name in names)

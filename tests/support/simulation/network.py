@@ -32,7 +32,7 @@ class _Socket(NamedTuple):
 class _Transport(asyncio.Transport):
     """One end of a connection. It has no limit on buffered data."""
 
-    peer: "_Transport"
+    peer: _Transport
 
     def __init__(self, protocol, port, peer_port):
         super().__init__({"socket": _Socket(port, peer_port), "sockname": (HOST, port), "peername": (HOST, peer_port)})
