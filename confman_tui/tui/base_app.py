@@ -36,7 +36,7 @@ from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.screens.dashboard import Dashboard
-from confman_tui.tui.screens.dialog import Dialog, Result
+from confman_tui.tui.screens.dialog import Dialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState, initial_state
@@ -165,7 +165,7 @@ class BaseApp(GuardedApp):
     def why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
         return why_unavailable(action, context)
 
-    def ask(self, dialog: Dialog[Result], on_answer: Callable[[Result], object]) -> None:
+    def ask[Result](self, dialog: Dialog[Result], on_answer: Callable[[Result], object]) -> None:
         """Open a form or a list of choices, and call ``on_answer`` unless the user cancels it."""
         self.push_screen(dialog, lambda answer: None if answer is None else on_answer(answer))
 

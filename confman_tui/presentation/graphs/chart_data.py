@@ -24,7 +24,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.incident_text import Incident, outage_text
-from confman_tui.results.timeline.roles import Roles, Track, V
+from confman_tui.results.timeline.roles import Roles, Track
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.timeline_rows import Timeline, TimelineRow, merge_rows
 
@@ -182,7 +182,7 @@ def _raft_roles_from_rows(rows: Sequence[TimelineRow]) -> Roles:
 def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of: NodeNames) -> Iterator[Lane]:
     names = [name_of(node) for node in roles.nodes]
 
-    def lane(name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
+    def lane[V](name: str, track: Track[V], shown: Callable[[V], tuple[str, str, str]]) -> Lane:
         """Build a lane, merging neighbours for which ``shown`` gives the same (kind, label, tooltip)."""
         alike = ((look, [*some]) for look, some in groupby(track.between(origin, end), lambda one: shown(one[2])))
         return Lane(name, tuple(Span(some[0][0] - origin, some[-1][1] - origin, *look) for look, some in alike))

@@ -10,7 +10,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from textual.binding import Binding, BindingType
 from textual.command import CommandPalette
@@ -54,7 +54,7 @@ class RunnerThread(RefusingSession):
 
     refusal_text = "Not during a hunt or an experiment: it would disturb the measurement."
 
-    def __init__(self, runner: StoppableRunner[object], post: Callable[[Message], object]) -> None:
+    def __init__(self, runner: StoppableRunner[Any], post: Callable[[Message], object]) -> None:
         self.clock = now
         self.error: BaseException | None = None
         """What the runner has raised, if anything. `run.run_to_end` reports it on the main thread."""

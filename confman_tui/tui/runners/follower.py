@@ -10,13 +10,14 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from typing import Any
 
 from textual.message import Message
 
 from confman_tui.core.clock import now
 from confman_tui.presentation.page import ResultPage, Tone
 from confman_tui.printing.event_printer import Printer
-from confman_tui.results.command import CommandResult, PartWithVerdict
+from confman_tui.results.command import CommandResult
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
@@ -58,7 +59,7 @@ class RunnerPresenter(ABC):
     def __init__(
         self,
         announcement: str,
-        runner: StoppableRunner[PartWithVerdict],
+        runner: StoppableRunner[Any],
         status: RunnerStatus,
         steps: Steps,
     ) -> None:

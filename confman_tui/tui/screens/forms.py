@@ -23,7 +23,7 @@ from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.keys.table import describe_mix
-from confman_tui.tui.screens.dialog import Box, Dialog, Result
+from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 from confman_tui.tui.start_options import PlanExperiment, PlanHunt
 from confman_tui.tui.text import clean
@@ -42,7 +42,7 @@ _DRILL_DESCRIPTIONS = {
 }
 
 
-class FormDialog(Dialog[Result]):
+class FormDialog[Result](Dialog[Result]):
     """A form: a dialog with a text, validated fields and two buttons."""
 
     # With priority, or a box that is too low for its form would scroll instead.
