@@ -24,6 +24,7 @@ from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.paths import ensure_home
 from confman_tui.core.secret import hide_in_output
 from confman_tui.core.supervision import start_thread, take_unexpected
+from confman_tui.core.text.command_lines import json_without_commands
 
 _CALLER_CHECK_MS = 500
 """How often to check that the caller is alive, since a fork of it may keep the pipe open."""
@@ -92,7 +93,8 @@ def main() -> None:
             reason = exit_reason_of(unexpected[0])
             reply = CommandReply(reason.code, reason.text)
         with contextlib.suppress(OSError):
-            pipes.send(sink, msgspec.Raw(hide_in_output(msgspec.json.encode(reply).decode())))
+            text = json_without_commands(msgspec.json.encode(reply).decode())
+            pipes.send(sink, msgspec.Raw(hide_in_output(text)))
     end(0, None)
 
 

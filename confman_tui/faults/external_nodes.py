@@ -91,10 +91,13 @@ class ExternalNodes:
         clock: Clock = now,
         member_of: Callable[[str], str] = lambda node: "",
         launch_values_of: Callable[[str], Mapping[str, str]] = lambda node: {},
+        numbered: Sequence[str] = (),
     ) -> None:
         """Restarted nodes log to ``node-{port}.log`` in ``log_folder``. ``nodes`` are in the user's order. ``name_of``
-        returns a node's self-reported name, and ``member_of`` its name in the member list (empty if absent)."""
+        returns a node's self-reported name, and ``member_of`` its name in the member list (empty if absent).
+        ``numbered`` replaces ``nodes`` for the placeholder ``{number}``."""
         self._nodes = tuple(nodes)
+        self._numbered = tuple(numbered or nodes)
         self._methods = fault_methods
         self._log_folder = log_folder
         self._name_of = name_of
@@ -392,7 +395,7 @@ class ExternalNodes:
 
     def _placeholder_values(self, node: str) -> CommandTarget:
         member = self._member_names[node] = self._member_of(node) or self._member_names.get(node, "")
-        number = self._nodes.index(node) + 1 if node in self._nodes else 0  # see `names_nodes_by_position`
+        number = self._numbered.index(node) + 1 if node in self._numbered else 0  # see `names_nodes_by_position`
         return CommandTarget(
             host_of(node), port_of(node), number, self._name_of(node), member, self._launch_values_of(node)
         )

@@ -9,7 +9,7 @@ import msgspec
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.core.errors import Bottleneck, ExitReason, Reason
 from confman_tui.history.finding import Finding
-from confman_tui.results.metrics import lower_bounds_in, values_in
+from confman_tui.results.metrics import lost_writes, lower_bounds_in, values_in
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
@@ -345,7 +345,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
     trial. ``lost`` counts only the steps whose read-back was conclusive; without any, it is None and not 0.
     """
     results = series.results
-    verified = [one.verification for one in results if one.verification is not None and one.verification.conclusive]
+    lost = [count for count in map(lost_writes, results) if count is not None]
     found = series.capacity
     best = results[found.best_trial_index] if found is not None and found.best_trial_index is not None else None
     return ManifestMetrics(
@@ -358,6 +358,6 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         downtime_unfinished=any(outage.is_lower_bound for result in results for outage in result.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lower_bounds=lower_bounds_in(*results),
-        lost=sum(one.lost for one in verified) if verified else None,
+        lost=sum(lost) if lost else None,
         **verdict_fields(verdict_of(series)),
     )

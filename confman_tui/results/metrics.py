@@ -11,6 +11,7 @@ from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_perc
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import milliseconds, rate, seconds, three_digits
 from confman_tui.results import lower_bounds
+from confman_tui.results.findings import ran_locustfile
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, Unit
 
@@ -151,10 +152,11 @@ def _failed_share(result: ScenarioResult) -> float | None:
     return result.outcome.failures / result.outcome.requests if result.outcome.requests else None
 
 
-def _lost_writes(result: ScenarioResult) -> int | None:
+def lost_writes(result: ScenarioResult) -> int | None:
+    """None is lost only if the writes were read back, which a locustfile's own are not."""
     if result.verification is None or not result.verification.conclusive:
         return None
-    return result.verification.lost
+    return result.verification.lost or (None if ran_locustfile(result) else 0)
 
 
 def _peak_memory(result: ScenarioResult) -> int | None:
@@ -253,7 +255,7 @@ METRICS: tuple[RunMetric, ...] = (
         why_lower_bound=lower_bounds.of_downtime,
         listed_as="longest_without_writes_s",
     ),
-    RunMetric("lost", "lost writes", Unit.COUNT, _lost_writes, listed_as="lost"),
+    RunMetric("lost", "lost writes", Unit.COUNT, lost_writes, listed_as="lost"),
 )
 """All metrics, in the order of a comparison's rows."""
 BY_NAME = {metric.name: metric for metric in METRICS}

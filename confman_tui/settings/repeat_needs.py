@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from confman_tui.core.secret import HIDDEN
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import FaultKind, fault_kind_of_drill
+from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
 from confman_tui.settings.faults.schedule import FaultStep, Schedule, parse
 from confman_tui.settings.options import BY_NAME, Settings
 
@@ -74,7 +74,8 @@ def _missing_permissions(settings: Settings) -> Iterator[RepeatNeed]:
     steps = _steps_of(settings)
     if lacks_allow_faults(settings):
         yield RepeatNeed.ALLOW_FAULTS
-    if _lacks_restart(steps, methods):
+    is_rolling_restart = settings.traits.runs_fault_rounds and settings.fault == ROLLING_RESTART
+    if _lacks_restart(steps, methods) or (is_rolling_restart and methods.why_unsupported(FaultKind.RESTART)):
         yield RepeatNeed.RESTART_CMD
     if runs_fault_commands(settings) and not settings.yes:
         yield RepeatNeed.YES

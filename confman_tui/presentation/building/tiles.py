@@ -190,8 +190,7 @@ def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
     """Return whether the load may have written. A user's locustfile always may have."""
     for result in results:
         outcome = result.outcome
-        ran_locustfile = bool(outcome.named)
-        if outcome.writes_ok or ran_locustfile or any(node.writes for node in outcome.by_node):
+        if outcome.writes_ok or outcome.named or any(node.writes for node in outcome.by_node):
             return True
     return False
 

@@ -209,9 +209,9 @@ class ClusterConnection(MonitoredCluster):
         if local_cluster is not None and not means.commands:
             return FaultInjector(log, local_cluster, means, clock=clock, local=local_cluster)
         logs = paths.writable_folder_or_fallback(paths.state_dir())
-        external = partial(
-            ExternalNodes, self.nodes, means, logs, monitor.view_machine.names.own_name, clock, log.member_name
-        )
+        own_name = monitor.view_machine.names.own_name
+        numbered = self.found.numbered(self.nodes)
+        external = partial(ExternalNodes, self.nodes, means, logs, own_name, clock, log.member_name, numbered=numbered)
         self._external_nodes = control = (
             external() if local_cluster is None else external(local_cluster.placeholder_values)
         )

@@ -57,10 +57,17 @@ class IdentifiedCluster:
     """Whether gRPC is available to workloads that prefer it, even if ``access`` names another protocol."""
     guesses: SortedGuesses = NO_GUESSES
     """What the endpoints that the user did not name have turned out to be. ``nodes`` lacks the foreign ones."""
+    guessed_nodes: tuple[str, ...] = ()
+    """All endpoints that were tried without ``--nodes``, also those that were left out."""
 
     def access_for(self, workload: Workload) -> Access:
         """Return ``access``, switched to gRPC if the workload prefers gRPC and the cluster offers it."""
         return replace(self.access, protocol=GRPC) if workload.prefers_grpc and self.offers_grpc else self.access
+
+    def numbered(self, nodes: Sequence[str]) -> tuple[str, ...]:
+        """Return the endpoints whose positions a fault command's ``{number}`` gives. A guess that was left out keeps
+        its place, or else the command would hit another node."""
+        return tuple(dict.fromkeys((*self.guessed_nodes, *nodes)))
 
     @property
     def left_out_text(self) -> str:
@@ -109,6 +116,13 @@ def nodes_of(settings: Settings) -> tuple[str, ...]:
 
 def _is_host_named(settings: Settings) -> bool:
     return settings.host_given or settings.host != BY_NAME["host"].default
+
+
+def _named_among(guessed: tuple[str, ...], settings: Settings) -> str | None:
+    """Return the one of these endpoints that ``--host`` names. There is none if the user gave the default with a
+    plug-in that has other ports."""
+    host = parse_node(settings.host)
+    return host if _is_host_named(settings) and host in guessed else None
 
 
 def api_key_for(system: System, settings: Settings) -> Secret:
@@ -187,7 +201,7 @@ async def _without_foreign_guesses(
         )
     if not nodes:
         return replace(cluster, guesses=SortedGuesses(unverified=cluster.nodes))
-    return replace(cluster, nodes=nodes, guesses=guesses)
+    return replace(cluster, nodes=nodes, guesses=guesses, guessed_nodes=cluster.nodes)
 
 
 async def _detect_system(
@@ -248,8 +262,7 @@ async def find_cluster(settings: Settings, local_nodes: tuple[str, ...] = ()) ->
     )
     tls = context_for(nodes, TlsOptions.of(settings))
     are_guessed = settings.nodes is None and not local_nodes
-    named = parse_node(settings.host) if are_guessed and _is_host_named(settings) else None
-    named = named if named in nodes else None  # the default, given with a plug-in that has other ports
+    named = _named_among(nodes, settings) if are_guessed else None
     deciding = nodes if known is not None else await _deciding_nodes(nodes, named, tls)
     found, served = await _detect_system(settings, deciding, tls, known, is_local_cluster=bool(local_nodes))
     system = found.system if found is not None else known or (ETCD if settings.protocol == GRPC else CONFMAN)
