@@ -31,7 +31,7 @@ EXIT_INTERRUPTED = 130
 
 EXIT_CODES = {
     EXIT_OK: "passed, possibly with warnings",
-    EXIT_NO_SUCCESS: "too many requests failed, a locustfile failed, or no round of a drill could be checked",
+    EXIT_NO_SUCCESS: "too many requests or a locustfile failed, or no round of a drill could be checked",
     EXIT_USAGE: "invalid usage or settings, or too few resources here or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
     EXIT_UNAVAILABLE: "a node crashed, a node or writes did not come back, or --max-unavailable failed",
@@ -40,7 +40,7 @@ EXIT_CODES = {
     EXIT_WORKER_FAILED: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_REGRESSION: "compare or ab with --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
-    EXIT_NOT_LINEARIZABLE: "reads are not linearizable, although the system promises it or --check-reads is strict",
+    EXIT_NOT_LINEARIZABLE: "reads are not linearizable, and the system or --check-reads strict demands it",
     EXIT_INCONCLUSIVE: "inconclusive: a check could not finish, or a fault did not take effect",
     EXIT_SAVE_FAILED: "results could not be written",
     EXIT_DATA_LEFT_BEHIND: "benchmark data could not be removed from the cluster",

@@ -33,14 +33,13 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, parts_of_all
-from confman_tui.results.model import DrillResult, ScenarioResult
+from confman_tui.results.model import LOCUSTFILE_CHECK, DrillResult, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.tree import AnyResult as AnyResult
 from confman_tui.results.tree import runs_in
 
 _DOWNTIME_WITH_A_LEADER = "downtime with a leader"
-LOCUSTFILE_CHECK = "locustfile"
 UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own writes are not verified"
 
 
@@ -81,11 +80,6 @@ def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
             if run.reads_verdict is not None and run.reads_verdict.unexplained:
                 return run.reads_verdict
     return None
-
-
-def ran_locustfile(run: ScenarioResult) -> bool:
-    """Return whether a locustfile made the load. Its writes are not recorded, so only the probe's are read back."""
-    return any(finding.check == LOCUSTFILE_CHECK for finding in run.findings)
 
 
 def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillResult]:

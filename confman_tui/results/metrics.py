@@ -11,7 +11,6 @@ from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_perc
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import milliseconds, rate, seconds, three_digits
 from confman_tui.results import lower_bounds
-from confman_tui.results.findings import ran_locustfile
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, Unit
 
@@ -156,7 +155,7 @@ def lost_writes(result: ScenarioResult) -> int | None:
     """None is lost only if the writes were read back, which a locustfile's own are not."""
     if result.verification is None or not result.verification.conclusive:
         return None
-    return result.verification.lost or (None if ran_locustfile(result) else 0)
+    return result.verification.lost or (None if result.ran_locustfile else 0)
 
 
 def _peak_memory(result: ScenarioResult) -> int | None:

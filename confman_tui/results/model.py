@@ -40,6 +40,7 @@ from confman_tui.settings.options.run_parameters import UsedParameters
 from confman_tui.settings.repeat_needs import RepeatNeed
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, shown_run_name
 
+LOCUSTFILE_CHECK = "locustfile"
 Measure = str
 """The name of a row of `confman_tui.results.metrics`."""
 ReadRole = Literal["leader", "follower"]
@@ -368,6 +369,11 @@ class ScenarioResult(UsedParameters):
     def load_standstills(self) -> tuple[Unobserved, ...]:
         """The intervals in which a process that makes the load stood still, or this machine slept."""
         return tuple(gap for gap in self.unobserved if gap.failed_process is FailedProcess.LOAD or gap.asleep_s)
+
+    @property
+    def ran_locustfile(self) -> bool:
+        """Whether a locustfile made the load. Its writes are not recorded, so only the probe's are read back."""
+        return any(finding.check == LOCUSTFILE_CHECK for finding in self.findings)
 
     @property
     def was_load_unobserved(self) -> bool:

@@ -44,7 +44,7 @@ class SortedGuesses(NamedTuple):
 NO_GUESSES = SortedGuesses()
 
 
-class _Response(NamedTuple):
+class _AnonymousResponse(NamedTuple):
     """What an endpoint shows without credentials."""
 
     is_node: bool = False
@@ -81,17 +81,17 @@ async def sort_guesses(
     return SortedGuesses(tuple(unverified), tuple(foreign))
 
 
-async def _ask(client: ClusterClient, node: str) -> _Response:
+async def _ask(client: ClusterClient, node: str) -> _AnonymousResponse:
     try:
-        response = _Response(is_node=True, identity=frozenset((await client.status(node)).identity))
+        response = _AnonymousResponse(is_node=True, identity=frozenset((await client.status(node)).identity))
     except StatusFailedError:
-        return _Response()  # a broken node responds with a 500 too, and must not go unnoticed
+        return _AnonymousResponse()  # a broken node responds with a 500 too, and must not go unnoticed
     except UnknownSystemError, GenericRejectionError, DeniedError:
-        return _Response(is_other_program=True)
+        return _AnonymousResponse(is_other_program=True)
     except RejectedError:  # in the system's own words
-        response = _Response(is_node=True, wants_login=True)
+        response = _AnonymousResponse(is_node=True, wants_login=True)
     except ClusterError:
-        return _Response()
+        return _AnonymousResponse()
 
     signs = signs_of(client.system)
     if signs is None or signs.public_identity is None:

@@ -50,8 +50,7 @@ from confman_tui.presentation.page import CAPACITY_ADVICE, NO_TABLE, STATUS_MARK
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.presentation.tables.node_work import busy_applying_note, node_timings_note
-from confman_tui.results.findings import LOCUSTFILE_CHECK
-from confman_tui.results.model import ScenarioResult
+from confman_tui.results.model import LOCUSTFILE_CHECK, ScenarioResult
 from confman_tui.results.pacing import THINK_TIME, pace_text
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import VerdictReason, finding_label, label_of

@@ -29,7 +29,7 @@ from confman_tui.presentation.tables.result_notes import user_count_text
 from confman_tui.results import lower_bounds
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, downtime_events
-from confman_tui.results.findings import findings_of, ran_locustfile
+from confman_tui.results.findings import findings_of
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.leader_snapshots import leader_snapshots, snapshot_during_outage, snapshot_during_stall
@@ -308,7 +308,7 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
     other_violations = {"diverged": v.diverged, "phantom": v.phantom}
     others = tuple(f"{count:,} {kind}" for kind, count in other_violations.items() if count)
     short_text = f"{lost} lost"
-    if not v.failed and results and all(map(ran_locustfile, results)):
+    if not v.failed and results and all(result.ran_locustfile for result in results):
         total = "probe writes only"
         text = f"0 of {counted(v.acknowledged, 'probe write')} lost (the locustfile's own writes are not verified)"
         short_text = "0 probe writes lost"

@@ -16,7 +16,7 @@ from confman_tui.core.errors import (
     Reason,
 )
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.findings import findings_of, ran_locustfile
+from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.reasons.statements import NothingMeasured
 
@@ -52,7 +52,7 @@ def _is_fruitless_load_of_a_drill(parent: object, part: object, finding: Finding
     if not (isinstance(parent, DrillResult) and isinstance(part, ScenarioResult)):
         return False
     is_fruitless = finding.exit_code == EXIT_NO_SUCCESS and finding.check != FAILED_REQUESTS
-    return is_fruitless and not ran_locustfile(part)
+    return is_fruitless and not part.ran_locustfile
 
 
 def _is_stop_before_a_further_repeat(parent: object, part: object, finding: Finding) -> bool:

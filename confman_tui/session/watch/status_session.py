@@ -13,7 +13,6 @@ from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster, start_and_identify
 from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
-from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings import Settings
 
 if TYPE_CHECKING:
@@ -55,6 +54,8 @@ class StatusSession:
         else:
             found = await unless_stopped(find_cluster(self.settings), stop, 0.0)
         if found.left_out_text:
+            from confman_tui.session.events import Level, NoticeGiven  # only here, since it is slow to import
+
             self._emit(NoticeGiven(Level.WARNING, found.left_out_text, self.clock()))
         self._cluster = self._cluster_class(self.settings, found, processes, self._emit, stop, self.clock)
         try:

@@ -6,7 +6,6 @@ from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import clock_time
 from confman_tui.presentation.tables.result_notes import user_range_text
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.findings import ran_locustfile
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.tui.colours import ThemeStyles
@@ -125,7 +124,7 @@ def _result_fields(result: ScenarioResult) -> dict[str, str]:
         fields["uncorrected"] = numbers.milliseconds(outcome.uncorrected.p99_us)
         fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
     if (verified := result.verification) is not None:
-        is_known = (verified.conclusive and not ran_locustfile(result)) or verified.failed
+        is_known = (verified.conclusive and not result.ran_locustfile) or verified.failed
         fields["lost"] = numbers.count(verified.lost) if is_known else numbers.UNKNOWN_TEXT
     return fields
 
