@@ -26,6 +26,7 @@ from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, HttpRequest, Meaning, ResponseOutcome
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.refusals import outcome_of
+from confman_tui.systems.signs import signs_of
 
 LOGIN_INTERVAL_S: Final = 0.25
 """Minimum time between two logins of one client. On etcd each is a password hash and a Raft write."""
@@ -78,9 +79,11 @@ class Credentials:
         self.account = access.account
         token = self.account.token if self.account else ""
         remember([api_key, token, self.account.password if self.account else ""])  # a node's error may repeat them
+        self.anonymous_headers: Mapping[str, str] = self.system.headers("")
+        if self.account is not None and (signs := signs_of(self.system)) is not None:
+            self.anonymous_headers = {**self.anonymous_headers, **signs.without_user}
         self.headers: Mapping[str, str] = self._headers_with(api_key if self.system.facts.takes_key else token)
         """The auth headers of every request. Each login replaces the mapping."""
-        self.anonymous_headers: Mapping[str, str] = self.system.headers("")
         self._clock = clock
         self._last_login = -inf
         self._refusal: LoginRefusal | None = None
@@ -89,7 +92,9 @@ class Credentials:
         self._transient_refusals: dict[str, tuple[float, LoginRefusal]] = {}
         """For each node that could not serve a login: until when it gets no other, and its response."""
 
-    def _headers_with(self, secret: str) -> dict[str, str]:
+    def _headers_with(self, secret: str) -> Mapping[str, str]:
+        if not secret:
+            return self.anonymous_headers
         public = self.system.headers("")
         return {name: text if name in public else Secret(text) for name, text in self.system.headers(secret).items()}
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from confman_tui.systems.interface import HttpRequest, Meaning, System
@@ -72,6 +72,8 @@ class Signs:
     """Fails if a member that denies its status says that it has no leader. It needs no valid token."""
     public_identity: PublicIdentity | None = None
     """Replaces `Status.identity` without credentials, if the status may need some."""
+    without_user: Mapping[str, str] = field(default_factory=dict)
+    """The headers by which a request without a token has no user, not even that of a client certificate."""
 
     @property
     def of_life(self) -> tuple[Sign, ...]:

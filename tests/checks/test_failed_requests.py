@@ -1,4 +1,4 @@
-"""Which failed requests a fault or an election explains."""
+"""Which failed requests a fault or an election explains, and how many others fail a run."""
 
 from math import inf
 
@@ -6,10 +6,13 @@ import pytest
 
 from confman_tui.checks.failed_requests import (
     FailedRequests,
+    NodeLeftDown,
     election_periods,
     failed_requests_finding,
     unexplained_failures,
+    without_nodes_left_down,
 )
+from confman_tui.settings.workload import OperationKind
 from confman_tui.wording.verdicts import saved_reason_of
 from tests.support.result_samples import election
 
@@ -43,3 +46,32 @@ def test_the_warning_counts_the_failures_and_names_the_usual_error():
     assert (reason.code, reason.word) == (0, "requests failed")
     assert reason.text == "100 of 205 requests failed outside any fault or election (most often 500 from :1)"
     assert failed_requests_finding([], 205) is None
+
+
+GET, PUT, DELETE = OperationKind.GET, OperationKind.PUT, OperationKind.DELETE
+
+
+@pytest.mark.parametrize(
+    ("failed", "sent", "group"),
+    [
+        pytest.param({PUT: 10}, {PUT: 100}, None, id="a tenth"),
+        pytest.param({PUT: 11}, {PUT: 100}, "writes", id="over a tenth"),
+        pytest.param({PUT: 4}, {PUT: 5}, None, id="fewer than five"),
+        pytest.param({PUT: 5}, {PUT: 6}, "writes", id="five"),
+        pytest.param({PUT: 20}, {GET: 10_000, PUT: 100}, "writes", id="many reads don't hide the writes"),
+        pytest.param({GET: 20}, {GET: 100, PUT: 10_000}, "reads", id="nor the other way round"),
+        pytest.param({GET: 20, PUT: 20}, {GET: 100, PUT: 100}, "requests", id="both"),
+        pytest.param({PUT: 3, DELETE: 3}, {PUT: 20, DELETE: 20}, "writes", id="all kinds of writes together"),
+        pytest.param({PUT: 90}, {GET: 100}, None, id="a threshold covers the writes"),
+    ],
+)
+def test_over_a_tenth_of_the_reads_or_of_the_writes_fails_a_run(failed, sent, group):
+    finding = failed_requests_finding([FailedRequests(0, 1, sum(failed.values()), by_kind=failed)], 20_000, sent)
+    assert (finding.exit_code, finding.statements[0].values.get("group")) == (1 if group else 0, group)
+
+
+def test_a_node_that_we_left_down_excuses_only_its_own_later_requests():
+    by_node = {("a", GET): 7, ("b", GET): 3}
+    before, after = (FailedRequests(at, at + 1, 10, {}, {GET: 10}, by_node) for at in (0, 5))
+    remaining = without_nodes_left_down([before, after], [NodeLeftDown("a", 3.0)])
+    assert [(failed.count, failed.by_kind[GET]) for failed in remaining] == [(10, 10), (3, 3)]

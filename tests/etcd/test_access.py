@@ -1,6 +1,7 @@
 """Nodes that want a certificate and a user."""
 
 import json
+import re
 import ssl
 from base64 import b64encode
 from functools import partial
@@ -23,8 +24,8 @@ RUN = ["--headless", "--scenario", "mixed-10u", "--rate", "20", "--duration", "4
 class GuardedCluster(EtcdCluster):
     """Its clients need a certificate of this authority, and a name."""
 
-    def __init__(self, authority):
-        super().__init__(election_timeout_ms=STEADY_MS)
+    def __init__(self, authority, nodes=3):
+        super().__init__(nodes, election_timeout_ms=STEADY_MS)
         self._authority = authority
         self.certificate = authority.issue()
 
@@ -93,3 +94,16 @@ def test_a_wrong_password_is_named(cluster, tmp_path):
     refused = run_hosted([*RUN, *flags], tmp_path, CONFMAN_BENCH_PASSWORD="another")
     assert refused.returncode == 3, refused.stderr
     assert "authentication failed" in refused.stderr.splitlines()[-1]
+
+
+@pytest.mark.parametrize("protocol", ["http", "grpc"])
+def test_our_requests_make_etcd_log_no_error(protocol, tmp_path):
+    with GuardedCluster(Authority(tmp_path), nodes=1) as cluster:
+        cluster.want_users()
+        (log,) = (folder / "node.log" for folder in cluster.node_folders.values())
+        before = len(log.read_text())
+        flags = [*cluster.flags, "--cert", str(cluster.certificate), "--user", "root", "--protocol", protocol]
+        for command in (["status"], [*RUN[:-1], "1s"]):
+            done = run_hosted([*command, *flags], tmp_path, CONFMAN_BENCH_PASSWORD="secret of root")
+            assert done.returncode == 0, done.stdout + done.stderr
+        assert re.findall(r'.*(?:"level":"error"| E \| ).*', log.read_text()[before:]) == []

@@ -11,11 +11,12 @@ from tests.support.pages import says_nothing_was_lost, unwrapped
 from tests.support.waiting import DEADLINE_S
 
 pytestmark = pytest.mark.etcd
+QUOTA_BYTES = 16 * 1024**2
 
 
 class SmallCluster(EtcdCluster):
     def _etcd_flags(self, node):
-        return {**super()._etcd_flags(node), "quota-backend-bytes": 16 * 1024**2}
+        return {**super()._etcd_flags(node), "quota-backend-bytes": QUOTA_BYTES}
 
 
 @pytest.fixture
@@ -39,9 +40,20 @@ def test_what_would_not_fit_is_refused(nodes, tmp_path):
         assert "seeding:" not in done.stderr
 
 
-def test_a_run_without_pauses_is_stopped_in_time(nodes, tmp_path):
-    done = run_hosted(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *nodes], tmp_path)
+def used_share(nodes):
+    with urlopen(f"{nodes[1]}/v3/maintenance/status", b"{}") as answer:
+        return int(json.load(answer)["dbSize"]) / QUOTA_BYTES
+
+
+@pytest.mark.parametrize(
+    ("flags", "reason", "highest_share"),
+    [([], "above 80 % of the cluster's quota", 0.8), (["--yes"], "about to use up the cluster's quota", 0.95)],
+)
+def test_a_run_without_pauses_is_stopped_in_time(nodes, flags, reason, highest_share, tmp_path):
+    done = run_hosted(["--headless", "--scenario", "write-stress-10u", "--duration", "1h", *flags, *nodes], tmp_path)
     assert done.returncode == 0, done.stderr
-    for words in ("about to use up the cluster's quota", "run for less time", "JSON gateway"):
+    for words in ("run for less time", "JSON gateway"):
         assert words in unwrapped(done.stdout)
+    assert reason in unwrapped(done.stdout)
     assert says_nothing_was_lost(done.stdout)
+    assert used_share(nodes) < highest_share

@@ -3,6 +3,7 @@
 import socket
 import subprocess
 import sys
+import tempfile
 from contextlib import ExitStack
 from dataclasses import replace
 
@@ -157,9 +158,23 @@ def test_what_the_restart_will_be_like_is_said_before_the_kill(cluster, listener
     )
 
 
-def test_a_kill_drill_warns_that_it_does_not_start_the_node(cluster):
+def test_a_kill_drill_says_that_it_starts_the_node_as_it_ran(cluster):
     cluster.start()
+    plan = preview_drill(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 2)
+    assert "stays down" not in plan.warning
+    assert plan.commands[-1] == "restart that node as it ran"
+
+
+def test_a_kill_drill_warns_if_only_a_supervisor_could_start_the_node(cluster):
+    cluster.start(output=subprocess.PIPE)
     assert "stays down" in preview_drill(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 2).warning
+
+
+def test_a_kill_drill_is_refused_if_nothing_would_start_the_node(cluster):
+    with tempfile.TemporaryFile() as deleted:
+        cluster.start(output=deleted)
+    with pytest.raises(FaultRefusedError, match="the drill was not started"):
+        preview_drill(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 2)
 
 
 def test_the_dashboard_learns_with_the_kill_whether_it_can_start_the_node(cluster):

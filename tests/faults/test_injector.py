@@ -118,6 +118,11 @@ def test_a_foreign_kill_without_a_restart_command_is_described_as_such():
     injector, _ = local(restart=False)
     assert "can't be undone" in injector.preview(KILL, A).warning
     assert "be undone" not in injector.preview(PAUSE, A).warning
+
+
+def test_a_kill_by_a_command_is_not_undone_without_a_restart_command():
+    methods = FaultInjectionMethods(commands={KILL: "kill {port}"})
+    injector = FaultInjector(FaultLog(view_of(NODES, NODES)), Nodes(NODES), methods, clock=Time())
     injector.inject(KILL, A)
     done, failed = injector.undo_all()
     assert done == ()

@@ -56,7 +56,8 @@ class Nodes:
 
     def start_by_script(self, text):
         words = ["sh", "-c", text.format(*self._commands)]
-        script = subprocess.Popen(words, cwd=self._folder, stdin=subprocess.DEVNULL, start_new_session=True)
+        streams = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
+        script = subprocess.Popen(words, cwd=self._folder, start_new_session=True, **streams)
         self._stack.enter_context(script)
         self._wait_until_up()
         return script

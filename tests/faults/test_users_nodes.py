@@ -185,7 +185,7 @@ def test_a_restart_command_that_is_none():
     assert command.problem == "can't be run: /no/such/program: No such file or directory"
     control.close()
     without = ExternalNodes()
-    with pytest.raises(FaultRefusedError, match="--restart-cmd"):
+    with pytest.raises(FaultRefusedError, match="it is not known how it ran"):
         without.restart("http://127.0.0.1:1")
     without.close()
 

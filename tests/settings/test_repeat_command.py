@@ -2,6 +2,7 @@
 
 import shlex
 from dataclasses import replace
+from itertools import chain
 
 import pytest
 
@@ -10,7 +11,7 @@ from confman_tui.session.running.fault_plan import check_faults
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.options import SETTINGS
-from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_command import own_commands, repeat_command
 from confman_tui.settings.repeat_needs import needs_of_command
 from tests.support.launches import write_program
 
@@ -21,7 +22,12 @@ def settings_of(words, environ=None, file=None):
 
 
 def line_of(settings):
-    return shlex.join(repeat_command(settings)).removeprefix("confman-tui ")
+    return shlex.join(shown_words(settings)[1:])
+
+
+def shown_words(settings):
+    """Return the command as the terminal shows it, with the user's own commands."""
+    return [*repeat_command(settings), *chain.from_iterable(own_commands(settings).values())]
 
 
 @pytest.fixture(autouse=True)
@@ -129,7 +135,15 @@ _ADDED = {"allow_faults": ["--allow-faults"], "restart_cmd": ["--restart-cmd", "
 
 
 def needs_of(settings):
-    return " ".join(needs_of_command(settings, repeat_command(settings)))
+    """Return what must be added to the `shown_words`."""
+    return " ".join(needs_of_command(settings, shown_words(settings), {}))
+
+
+def test_a_saved_command_names_the_commands_that_it_leaves_out():
+    settings = settings_of(f"drill {_OWN} --pause-cmd 'sshpass -p x {{host}}' --resume-cmd 'go {{host}}' --fault pause")
+    command = repeat_command(settings)
+    assert not any(word.endswith("-cmd") for word in command)
+    assert needs_of_command(settings, command, own_commands(settings)) == ("pause_cmd", "resume_cmd", "yes")
 
 
 @pytest.mark.parametrize(
@@ -150,7 +164,7 @@ def test_faults_by_key_on_the_users_nodes_are_accepted_with_what_is_said_to_add(
     dashboard = replace(settings_of(f"{_OWN} {flags}"), faults=faults_by_key)
     assert needs_of(dashboard) == needs
     added = [word for need in needs.split() for word in _ADDED[need]]
-    again = settings_of([*repeat_command(dashboard)[1:], *added])
+    again = settings_of([*shown_words(dashboard)[1:], *added])
     check_faults(again)
     assert (again.faults, needs_of(again)) == (faults_by_key, "")
 
@@ -158,7 +172,7 @@ def test_faults_by_key_on_the_users_nodes_are_accepted_with_what_is_said_to_add(
 @pytest.mark.parametrize(
     ("flags", "needs"),
     [
-        ("--fault kill", "allow_faults restart_cmd"),
+        ("--fault kill", "allow_faults"),
         ("--fault rolling-restart", "allow_faults restart_cmd"),
         ("--fault pause", "allow_faults"),
         ("--fault kill --restart-cmd 'run {port}'", "allow_faults"),
@@ -168,7 +182,7 @@ def test_a_drill_that_was_confirmed_in_the_dashboard_is_accepted_with_what_is_sa
     drill = replace(settings_of(f"{_OWN} {flags}"), command="drill")
     assert needs_of(drill) == needs
     added = [word for need in needs.split() for word in _ADDED[need]]
-    assert needs_of(settings_of([*repeat_command(drill)[1:], *added])) == ""
+    assert needs_of(settings_of([*shown_words(drill)[1:], *added])) == ""
 
 
 @pytest.mark.parametrize("command", ["bench", "drill", "sweep", "capacity"])
@@ -182,10 +196,10 @@ def test_a_drill_that_was_confirmed_in_the_dashboard_is_accepted_with_what_is_sa
 )
 def test_each_kind_of_run_in_the_dashboard_has_a_command_that_is_accepted_and_the_same(flags, command):
     dashboard = settings_of(flags)
-    words = repeat_command(replace(dashboard, command=command, scenario_names=dashboard.scenario_names[-1:]))
+    words = shown_words(replace(dashboard, command=command, scenario_names=dashboard.scenario_names[-1:]))
     again = settings_of(words[1:])
     check_faults(again)
-    assert (again.command, repeat_command(again), needs_of(again)) == (command, words, "")
+    assert (again.command, shown_words(again), needs_of(again)) == (command, words, "")
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,7 @@
 """A value that only an inherited variable's name points to is hidden in others' text and in commands, not in ours."""
 
 import json
+from dataclasses import replace
 
 import pytest
 
@@ -8,7 +9,9 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide, hide_in_output, remember
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.settings import resolve
+from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.repeat_command import repeat_command
+from confman_tui.settings.repeat_needs import RepeatNeed
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import described
 from confman_tui.systems.refusals import outcome_of
@@ -42,9 +45,18 @@ def test_labels_endpoints_and_paths_are_kept():
 
 @pytest.mark.parametrize("flags", [{"kill-cmd": f"kill-node {TOKEN} {{port}}"}, {"system-option": [f"token={TOKEN}"]}])
 def test_commands_and_secret_options_hide_it(flags):
-    for text in shown_settings(flags):
-        assert "(hidden)" in text
-        assert TOKEN not in text
+    printed, *saved = shown_settings(flags)
+    assert "(hidden)" in printed
+    assert not any(TOKEN in text for text in (printed, *saved))
+
+
+@pytest.mark.parametrize("flag", [name for name in BY_NAME if name.endswith("-cmd")])
+def test_of_a_command_only_the_program_is_saved(flag):
+    settings = resolve("bench", {}, {}).settings
+    settings = replace(settings, **{flag.replace("-", "_"): "A=hunter2 /usr/bin/sshpass -p hunter2 ssh {host}"})
+    assert settings.to_redacted_dict()[flag.replace("-", "_")] == "sshpass"
+    assert "hunter2" not in " ".join(repeat_command(settings))
+    assert flag.replace("-", "_") in list(RepeatNeed)
 
 
 def test_an_error_that_quotes_a_launch_variable_hides_it():

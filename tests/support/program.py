@@ -182,6 +182,6 @@ class StartedProgram:
             assert {path.name for path in self.home.iterdir()} <= kept
             results = self.home / "results"
             if results.exists():
-                names = {path.name for path in results.iterdir()} - {".gitignore"}
+                names = {path.name for path in results.iterdir()} - {".gitignore", ".published.json"}
                 temporary = [name for name in names if name.startswith(".") or ".part" in name]
                 assert not temporary, temporary

@@ -283,6 +283,8 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
     if v is None or not _has_anything_to_report(v):
         why = "not verified" if _sent_writes(results) else "no writes"
         return Tile("Writes lost", "lost", NOT_MEASURED, details=(why,))
+    if _verified_only_probe(v, results):
+        return _probe_only_tile(v)
 
     of_load, beside_load = split_acknowledged(v, results)
     more_may_be_lost = not v.conclusive and bool(v.lost or v.acknowledged)
@@ -307,13 +309,19 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
 
     other_violations = {"diverged": v.diverged, "phantom": v.phantom}
     others = tuple(f"{count:,} {kind}" for kind, count in other_violations.items() if count)
-    short_text = f"{lost} lost"
-    if not v.failed and results and all(result.ran_locustfile for result in results):
-        total = "probe writes only"
-        text = f"0 of {counted(v.acknowledged, 'probe write')} lost (the locustfile's own writes are not verified)"
-        short_text = "0 probe writes lost"
-    phrase = Phrase(Topic.LOST_WRITES, ", ".join((text, *others)), short_text)
+    phrase = Phrase(Topic.LOST_WRITES, ", ".join((text, *others)), f"{lost} lost")
     return Tile("Writes lost", "lost", replace(number, counts=total), "bad" if v.failed else "good", others, phrase)
+
+
+def _verified_only_probe(v: Verification, results: Sequence[ScenarioResult]) -> bool:
+    return v.conclusive and not v.failed and bool(results) and all(result.ran_locustfile for result in results)
+
+
+def _probe_only_tile(v: Verification) -> Tile:
+    """Build the tile of a locustfile's runs that lost nothing of what could be read back."""
+    text = f"0 of {counted(v.acknowledged, 'probe write')} lost (the locustfile's own writes are not verified)"
+    phrase = Phrase(Topic.LOST_WRITES, text, "0 probe writes lost")
+    return Tile("Writes lost", "lost", Number(0, counts="probe writes only"), "good", (), phrase)
 
 
 def _has_anything_to_report(verification: Verification) -> bool:

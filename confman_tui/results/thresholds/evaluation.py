@@ -106,10 +106,12 @@ class _FinishedRunStatistics:
         self.failed = sum(part.failed for part in parts)
         # Rounded, since 7 requests in 0.07 s must not be below 100 a second.
         self.rps = round(sum(part.rps for part in parts), 9) if outcome.measured_s > 0 else None
-        self._histograms = tuple(part.histogram for part in parts)
+        self._histograms: tuple[str, ...] = tuple(part.histogram for part in parts)
         self._max_latency_us = float(outcome.max_us or 0) or math.inf
         self._saved_percentiles: dict[float, int | None] = {}
-        if self.ok == all_ok:  # no other request succeeded, so the run's own percentiles apply
+        if not self.ok:
+            self._histograms = ()
+        elif self.ok == all_ok:  # no other request succeeded, so the run's own percentiles apply
             self._histograms = (outcome.histogram,)
             self._saved_percentiles = {saved.percent: getattr(outcome, saved.field) for saved in PERCENTILES}
 

@@ -82,6 +82,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "user_changes": [{"after_s": rounded(change.after_s), "users": change.users} for change in result.user_changes],
         "duration_s": rounded(result.duration_s),
         **copied_fields(outcome, "window_s", "think_s", "final_wait_s", "ok_from_warmup", "hung_requests"),
+        "hung": to_json(outcome.hung),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
         **copied_fields(outcome, "requests", "failures"),
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},

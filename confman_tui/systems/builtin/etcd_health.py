@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, Final
 
-from confman_tui.systems.interface import ACCEPT_HEADERS, JSON_HEADERS, HttpRequest, line
+from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
 from confman_tui.systems.signs import DataHash, HashResponse, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
@@ -91,13 +91,14 @@ def _parse_hash(body: bytes) -> HashResponse:
     )
 
 
-_ANONYMOUS_HEADERS: Final = ACCEPT_HEADERS
-"""etcd knows a request of its gateway by the header Accept. Without it, and with client certificates, it takes the
-common name of its own certificate for the user, and logs an error if there is no such user."""
+_ANONYMOUS_HEADERS: Final = {"Grpc-Metadata-Grpcgateway-Accept": "application/json"}
+"""Unless a request without a token has this key, etcd takes a certificate's common name for its user, and logs an error
+if there is no such user. Over gRPC that is our certificate, and behind the gateway its own."""
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
 """The body of a request that counts the unused key ``bench-health-check``."""
 _COUNT_UNUSED_KEY_LOCALLY: Final = _COUNT_UNUSED_KEY.removesuffix(b"}") + b',"serializable":true}'
 SIGNS: Final = Signs(
+    without_user=_ANONYMOUS_HEADERS,
     serves=Sign(
         HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, _ANONYMOUS_HEADERS | JSON_HEADERS),
         _quorum_read_succeeded,

@@ -35,7 +35,11 @@ METHODS: Final = {
     "/v3/auth/authenticate": Method("Auth/Authenticate", "Login"),
 }
 
-METADATA: Final = {"authorization": "token", "grpc-metadata-hasleader": "hasleader"}
+METADATA: Final = {
+    "authorization": "token",
+    "grpc-metadata-hasleader": "hasleader",
+    "grpc-metadata-grpcgateway-accept": "grpcgateway-accept",
+}
 """The gRPC metadata key for each of the gateway's headers."""
 
 ENUMS: Final = {

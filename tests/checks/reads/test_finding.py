@@ -30,10 +30,11 @@ A, B = "http://a:1", "http://b:1"
         ("consul", "stale", False, "local data"),
     ],
 )
-def test_stale_reads_are_a_warning_that_says_what_was_promised(system, consistency, promised, words):
+def test_stale_reads_fail_a_run_only_against_a_promise(system, consistency, promised, words):
     found, promise = read_promise(SYSTEMS[system].facts, consistency)
     finding = reads_finding(ReadsVerdict(99, linearizable=False, stale=1, promised=found, promise=promise))
-    assert (found, finding.exit_code, finding.word) == (promised, 0, "stale reads")
+    expected = (10, Reason.NOT_LINEARIZABLE) if promised else (0, Reason.STALE_READS)
+    assert (found, finding.exit_code, finding.word) == (promised, *expected)
     assert words in finding_text(finding)
 
 
@@ -68,6 +69,14 @@ STALE = replace(NO_ORDER, stale=1)
         pytest.param(UNOBSERVED, True, ("inconclusive", 11, Reason.READS_UNDECIDED), id="partly observed, strict"),
         pytest.param(STALE, False, ("warning", 0, Reason.STALE_READS), id="stale"),
         pytest.param(STALE, True, ("failed", 10, Reason.NOT_LINEARIZABLE), id="stale, strict"),
+        pytest.param(replace(FRESH, promised=True), False, ("passed", 0, Reason.NONE), id="fresh, as promised"),
+        pytest.param(replace(UNDECIDED, promised=True), False, ("warning", 0, Reason.NONE), id="promised, no proof"),
+        pytest.param(
+            replace(UNDECIDED, stale=1, promised=True),
+            False,
+            ("failed", 10, Reason.NOT_LINEARIZABLE),
+            id="a stale read is a proof without the search",
+        ),
         pytest.param(NO_ORDER, False, ("warning", 0, Reason.NOT_LINEARIZABLE), id="only not linearizable"),
         pytest.param(replace(UNDECIDED, stale=1), False, ("warning", 0, Reason.STALE_READS), id="the search gave up"),
         pytest.param(replace(STALE, promise=""), False, ("warning", 0, Reason.NONE), id="saved without a promise"),

@@ -6,6 +6,8 @@ import msgspec
 import pytest
 
 from confman_tui.ab.result import ExperimentResult
+from confman_tui.measurement.failure_causes import Cause
+from confman_tui.measurement.histogram import LatencyCounts, encode
 from confman_tui.measurement.outcome import OperationOutcome, UncorrectedLatencies
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.compare import compare_runs
@@ -163,3 +165,19 @@ def test_leaving_out_the_probe_is_no_change_in_the_time_until_throughput_is_back
     old = [drill(seed, 1, schema_version=version) for seed in range(6)]
     compared = compare_runs(old, [drill(seed, 2) for seed in range(10, 16)])
     assert (compared.metric("recover90_s").verdict, compared.metric("first_write_s").verdict) == (verdict, "worse")
+
+
+@pytest.mark.parametrize(("cause", "verdict"), [(Cause.TIMEOUT, "only a lower bound"), (Cause.ERROR_STATUS, "better")])
+def test_a_side_is_not_faster_because_its_slowest_requests_timed_out(tmp_path, cause, verdict):
+    def runs(first_seed, tail, cause):
+        for seed in range(first_seed, first_seed + 6):
+            run = run_of(seed, tail=tail, failures=100, failures_by_cause={cause: 100})
+            counts = LatencyCounts()
+            counts.add({run.outcome.p50_us: 2000, run.outcome.p99_us: 100})
+            outcome = replace(run.outcome, histogram=encode(counts.histogram()))
+            yield keep(
+                tmp_path, f"run-{seed}", replace(run, outcome=outcome, longest_failure_s=2.0), started=in_turn(seed)
+            )
+
+    compared = compare_runs([*runs(0, 3.0, Cause.ERROR_STATUS)], [*runs(10, 1.0, cause)])
+    assert compared.metric("p99_us").verdict == verdict

@@ -228,6 +228,7 @@ def test_table_and_json_hold_them_and_old_files_load():
         "is_lower_bound": False,
         "with_timeouts": None,
         "lacks_writes": False,
+        "unanswered": 0,
     }
     assert [one.state for one in result_from(document).thresholds] == [one.state for one in ended]
     del document["thresholds"]

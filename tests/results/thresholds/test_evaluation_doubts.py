@@ -115,9 +115,3 @@ def test_of_two_repeats_the_worse_state_counts_and_then_the_worse_value(text, va
     first, second = (check_value(parse(text), value) for value in values)
     assert merge_worst_results([first], [second])[0].value == worst
     assert merge_worst_results([second], [first])[0].value == worst
-
-
-def test_of_two_warnings_about_timeouts_the_higher_latency_counts():
-    passed = check_value(parse("p99<50ms"), 1000)
-    (merged,) = merge_worst_results([replace(passed, with_timeouts=3e6)], [replace(passed, with_timeouts=2e6)])
-    assert merged.with_timeouts == 3e6

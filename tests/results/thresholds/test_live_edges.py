@@ -1,4 +1,4 @@
-"""Thresholds at the edges of a run: its first seconds, its last window, timeouts, and times without writes."""
+"""Thresholds at the edges of a run: its first seconds, its last window, and times without writes."""
 
 from dataclasses import replace
 
@@ -83,36 +83,6 @@ def test_a_threshold_that_aborted_the_run_ends_with_the_runs_value():
     assert run.live.take_aborting_result() is not None
     (final,) = run.end()
     assert (final.state, final.aborted, final.value) == (FAILED, True, 1_630_123)
-
-
-@pytest.mark.parametrize(
-    ("text", "with_timeouts"),
-    [
-        pytest.param("write.p(99)<1s", 2_000_000, id="timeouts would fail the limit"),
-        pytest.param("write.p(99)<3s", None, id="timeouts are within the limit"),
-        pytest.param("write.p(99)>1us", None, id="a lower limit"),
-        pytest.param("write.count<5000", None, id="not a latency"),
-    ],
-)
-def test_a_passed_latency_limit_warns_if_timeouts_would_fail_it(text, with_timeouts):
-    run = Run(text)
-    run.second([1000] * 98, timeouts=[2_000_000] * 2)
-    (final,) = run.end()
-    assert (final.state, final.with_timeouts) == (PASSED, with_timeouts)
-
-
-def test_quick_timeouts_give_no_warning_on_a_lower_limit():
-    run = Run("write.min[1s]>5ms")
-    run.second([10_000], timeouts=[1000])
-    (final,) = run.end()
-    assert (final.state, final.with_timeouts) == (PASSED, None)
-
-
-def test_the_warning_about_timeouts_has_the_worst_window():
-    run = Run("write.max[1s]<50ms")
-    run.second([1000], timeouts=[3_000_000])
-    run.second([1000], timeouts=[2_000_000])
-    assert run.end()[0].with_timeouts == 3_000_000
 
 
 @pytest.mark.parametrize(

@@ -22,17 +22,14 @@ def second_of(number, latencies, timeouts=None, ok_after_window=0):
 
 
 @pytest.mark.parametrize("window_s", [None, 2])
-def test_timeouts_count_as_slow_successes_only_where_that_is_asked_for(window_s):
+def test_timeouts_count_with_the_time_that_they_waited(window_s):
     window = RequestWindow(OperationKind.PUT, window_s, THRESHOLDS)
     window.add(second_of(0, {1000: 50}))
-    assert window.latency_with_timeouts(99) is None
+    assert (window.percentile(99), window.mean()) == (1000, 1000)
 
     window.add(second_of(1, {1000: 48}, timeouts={2_000_000: 2}))
-    assert window.latency_with_timeouts(99) == 2_000_000
-    assert window.latency_with_timeouts(None) == (98 * 1000 + 2 * 2_000_000) / 100
-
-    window.add(second_of(2, {1000: 2}))
-    assert (window.percentile(99), window.mean()) == (1000, 1000)
+    assert (window.percentile(99), window.mean()) == (2_000_000, (98 * 1000 + 2 * 2_000_000) / 100)
+    assert (window.ok, window.latency_with({}, 99)) == (98, 1000)
 
 
 def test_a_timeout_leaves_the_window_with_its_second():
@@ -40,7 +37,7 @@ def test_a_timeout_leaves_the_window_with_its_second():
     window.add(second_of(0, {1000: 1}, timeouts={2_000_000: 1}))
     window.add(second_of(1, {1000: 1}))
     window.add(second_of(2, {1000: 1}))
-    assert (window.failed, window.latency_with_timeouts(99)) == (0, None)
+    assert (window.failed, window.unanswered.total(), window.percentile(99)) == (0, 0, 1000)
 
 
 def test_successes_after_the_end_of_the_load_are_no_throughput():

@@ -7,6 +7,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.running.preflight import preflight
+from confman_tui.settings.volume import UnconfirmedVolumeError
 from confman_tui.systems.vitals import Vitals
 from confman_tui.workloads.data.space import USABLE_SHARE, stored_bytes
 from tests.support.load_runs import plan
@@ -26,6 +27,11 @@ async def test_the_seeding_and_all_runs_must_fit_into_the_quota_together(session
 
     monkeypatch.setattr(ClusterClient, "database_usage", database_usage)
     hundred_writes = plan(rate=10, seconds=10, payload=1024)
+    await preflight(session, [hundred_writes])
+    with pytest.raises(UnconfirmedVolumeError):
+        await preflight(session, [hundred_writes] * 2)
+
+    session.cluster.dataset.quota.confirm()
     await preflight(session, [hundred_writes] * 2)
     with pytest.raises(UsageError, match="of the cluster's quota is left"):
         await preflight(session, [hundred_writes] * 3)

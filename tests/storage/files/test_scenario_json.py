@@ -46,7 +46,7 @@ _KEYS = {
         "count think_s"
         " unobserved node_names longest_failure_s node_times parts caveat error_causes reproduce node_data left_out_s"
         " reproduce_needs open_election"
-        " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
+        " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests hung"
         " stall_unfinished missed_elections unobserved_writes_s write_pauses_s lower_bounds"
         " reads_failed writes_failed is_trial recorded_findings named_histograms file_error task_errors shape_users"
         " locustfile_exit_code locust_exit_code errors_accepted reset_ignored poll_timeout_s ok_after_window shortfall"
@@ -109,7 +109,7 @@ _KEYS = {
     "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
     "troubles": "code text word bottleneck",
-    "thresholds": "expression state unit limit value why aborted is_lower_bound with_timeouts lacks_writes",
+    "thresholds": "expression state unit limit value why aborted is_lower_bound with_timeouts lacks_writes unanswered",
     "cluster": "nodes leader term",
     "histograms": "all reads writes uncorrected",
 }

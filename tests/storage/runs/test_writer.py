@@ -15,7 +15,8 @@ from tests.support.kept_runs import manifest
 
 def writer_for(tmp_path, errors, kind=RunKind.SWEEP):
     folder = RunFolder(tmp_path, manifest(0, kind=RunKind(kind)))
-    return ResultWriter(result_samples.settings_for(tmp_path), lambda: result_samples.CLUSTER, errors.append, folder)
+    settings = result_samples.settings_for(tmp_path)
+    return ResultWriter(settings, lambda: result_samples.CLUSTER, errors.append, errors.append, folder)
 
 
 def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):

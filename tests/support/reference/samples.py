@@ -153,7 +153,7 @@ def _files(folder: Path) -> Samples:
         with path.open(encoding="utf-8") as file:
             yield "series.csv" if kind in ("", "users.csv", "capacity.csv") else kind, next(csv.reader(file))
     tables = {"summary": "scenario", "drill": "drill", "users": "series", "capacity": "series", "sweep": "series"}
-    for path in sorted(folder.glob("*.json")):
+    for path in sorted(folder.glob("[!.]*.json")):
         document, kind = json.loads(path.read_text(encoding="utf-8")), path.stem.replace("_", "-").split("-")[-1]
         yield ("key registry", document[0]) if kind == "registry" else (tables[kind], document)
 

@@ -49,21 +49,27 @@ def test_a_write_takes_its_value_its_key_and_at_most_one_unused_page(value_bytes
 def test_writes_fit_up_to_the_last_free_byte():
     space = QuotaSpace(free_bytes=stored_bytes(10, 1024))
     assert space.fits(10, 1024)
-    space.check("seeding", 10, 1024)
+    space.check_bytes("seeding", stored_bytes(10, 1024))
     assert not space.fits(11, 1024)
     with pytest.raises(UsageError, match="seeding would take"):
-        space.check("seeding", 11, 1024)
+        space.check_bytes("seeding", stored_bytes(11, 1024))
 
 
 def test_nothing_fits_into_a_full_cluster_and_everything_without_a_quota():
     assert QuotaSpace().fits(10**9, 1024)
-    QuotaSpace().check("seeding", 10**9, 1024)
+    QuotaSpace().check_bytes("seeding", 10**12)
     assert not QuotaSpace(free_bytes=0).fits(1, 1)
     with pytest.raises(UsageError):
-        QuotaSpace(free_bytes=0).check("seeding", 1, 1)
+        QuotaSpace(free_bytes=0).check_bytes("seeding", 1)
 
 
 @pytest.mark.parametrize(("size", "advice"), [(850, "or defragment it"), (851, "or compact its history")])
 def test_defragmenting_is_advised_only_if_it_frees_enough(size, advice):
     with pytest.raises(UsageError, match=advice):
         QuotaSpace.from_vitals([node(1000, 700, in_use=100)]).check_bytes("seeding", size)
+
+
+@pytest.mark.parametrize(("used", "allowed"), [(0, 800), (700, 100), (795, 10), (860, 10), (945, 5), (990, 0)])
+def test_without_a_confirmation_the_database_stays_below_80_percent_or_grows_by_one(used, allowed):
+    space = QuotaSpace(limit_bytes=950).with_db_size(used)
+    assert space.unconfirmed_bytes == pytest.approx(allowed)

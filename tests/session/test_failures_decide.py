@@ -1,0 +1,136 @@
+"""A run that saw a failure fails without any flag, and a sound one passes."""
+
+import asyncio
+from functools import partial
+from types import SimpleNamespace
+
+import pytest
+
+from confman_tui.core.errors import Reason
+from confman_tui.settings.faults.kinds import FaultKind
+from tests.support.lying_servers import Whole
+from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.light import FEW_KEYS
+from tests.support.simulation.model import NODES
+from tests.support.simulation.session import run_command
+
+pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
+
+WRITES = "--scenario write-10u --rate 20 --duration 5 --late 0"
+
+
+class Failing(Whole):
+    """Of every ten writes of the load, ``tenths`` get this status, or with None hang."""
+
+    def __init__(self, tenths, status=500):
+        super().__init__()
+        self._tenths = tenths
+        self._status = status
+        self._seeds = set()
+        self._writes = 0
+        self.rule = self._hang if status is None else None
+        self._hangs = False
+
+    def _hang(self, *_):
+        return "hang" if self._hangs else None
+
+    def _is_of_load(self, method, path):
+        if method != "PUT" or "/bench-small-000/config/" not in path or path in self._seeds:
+            return False
+        if len(self._seeds) < FEW_KEYS:
+            self._seeds.add(path)
+            return False
+        return True
+
+    async def _answer(self, node, method, path, body):
+        self._hangs = False
+        if node is self.nodes[self.leader] and self._is_of_load(method, path):
+            self._writes += 1
+            if self._writes * self._tenths % 10 < self._tenths:
+                if self._status is not None:
+                    return self._status, {"title": "No", "status": self._status}, None
+                self._hangs = True
+        return await super()._answer(node, method, path, body)
+
+    def lose_a_seeded_key(self):
+        *_, namespace, _, key = min(self._seeds).split("/")
+        self.lose(namespace, key, 0, 1, 2)
+
+
+def reasons_of(ended):
+    return {reason.word for reason in ended.session.result.verdict.reasons}
+
+
+@pytest.mark.parametrize(
+    ("tenths", "status", "flags", "exit_code"),
+    [
+        pytest.param(9, 500, "", 1, id="nine of ten"),
+        pytest.param(2, 500, "", 1, id="two of ten"),
+        pytest.param(0, 500, "", 0, id="none"),
+        pytest.param(2, 429, "", 0, id="throttled"),
+        pytest.param(2, 500, "--threshold failures.rate<50%", 0, id="a threshold allows it"),
+        pytest.param(2, 500, "--threshold write.p(99)<1s", 1, id="a threshold on something else"),
+    ],
+)
+async def test_too_many_failed_writes_fail_the_run(tenths, status, flags, exit_code):
+    async with Failing(tenths, status) as cluster:
+        ended = await run_command(f"{WRITES} {flags}", cluster)
+    assert ended.exit_code == exit_code, ended.stdout
+    assert (Reason.TOO_MANY_FAILURES in reasons_of(ended)) == bool(exit_code)
+
+
+@pytest.mark.parametrize(("limit", "exit_code"), [("p(95)<1s", 9), ("p(95)<5s", 11), ("med<1s", 0)])
+async def test_timeouts_count_in_a_limit_on_latency(limit, exit_code):
+    flags = f"--request-timeout 2s --threshold write.{limit} --threshold failures.rate<50%"
+    async with Failing(2, status=None) as cluster:
+        ended = await run_command(f"{WRITES} {flags}", cluster)
+    assert ended.exit_code == exit_code, ended.stdout
+    assert ended.result.outcome.p95_us < 1_000_000
+    assert ("timed out or got no response" in " ".join(ended.stdout.split())) == bool(exit_code)
+
+
+@pytest.mark.parametrize(
+    "flags",
+    [
+        pytest.param("--scenario write-10u --faults 'kill leader @1s for 2s'", id="a fault and its election"),
+        pytest.param("--scenario read-10u --routing round-robin --faults 'kill follower @1s'", id="a node left down"),
+    ],
+)
+async def test_our_own_faults_excuse_their_failures(flags):
+    async with SimulatedCluster(outage_s=2.0) as cluster:
+        ended = await run_command(f"{flags} --rate 20 --duration 6 --late 0", cluster)
+    assert ended.result.outcome.failures > ended.result.outcome.requests / 10
+    assert ended.exit_code == 0, ended.stdout
+
+
+async def test_a_node_left_down_does_not_excuse_the_failures_of_another():
+    async with SimulatedCluster() as cluster:
+        cluster.later(5, lambda: cluster.servers.unreadable.add(1))
+        cluster.later(14, cluster.servers.unreadable.clear)
+        flags = "--scenario read-10u --routing round-robin --faults 'kill node:3 @1s' --rate 20 --duration 15 --late 0"
+        ended = await run_command(flags, cluster)
+    assert ended.exit_code == 1, ended.stdout
+
+
+async def test_a_seeded_key_that_is_lost_without_a_fault_fails_the_run():
+    async with Failing(0) as cluster:
+        asyncio.get_running_loop().call_later(3, cluster.lose_a_seeded_key)
+        ended = await run_command(WRITES, cluster)
+    assert (ended.exit_code, ended.result.verification.lost) == (5, 1)
+
+
+@pytest.mark.parametrize(
+    ("dead", "watch_s", "exit_code"),
+    [
+        pytest.param(NODES, 16, 3, id="all are dead"),
+        pytest.param(NODES[:2], 16, 3, id="the quorum is gone"),
+        pytest.param(NODES[:2], 6, 0, id="not for longer than an election takes"),
+        pytest.param(NODES[:1], 16, 0, id="another node leads"),
+    ],
+)
+async def test_a_watch_fails_if_it_ends_long_after_the_last_leader(dead, watch_s, exit_code):
+    async with SimulatedCluster() as cluster:
+        for node in dead:
+            cluster.later(2, partial(cluster.apply, FaultKind.KILL, node))
+        ended = await run_command(f"watch --for {watch_s}s", SimpleNamespace(urls=NODES))
+    assert ended.exit_code == exit_code, ended.stdout
