@@ -1,6 +1,7 @@
 """A run that saw a failure fails without any flag, and a sound one passes."""
 
 import asyncio
+import re
 from functools import partial
 from types import SimpleNamespace
 
@@ -35,7 +36,7 @@ class Failing(Whole):
         return "hang" if self._hangs else None
 
     def _is_of_load(self, method, path):
-        if method != "PUT" or "/bench-small-000/config/" not in path or path in self._seeds:
+        if method != "PUT" or not re.search(r"/bench-small-00\d/config/", path) or path in self._seeds:
             return False
         if len(self._seeds) < FEW_KEYS:
             self._seeds.add(path)
