@@ -78,7 +78,7 @@ class TooManyFailures(UnexplainedFailures, frozen=True):
 def election_periods(elections: Sequence[Election], last_begun_at: float | None = None) -> list[Period]:
     """Return the period of each finished election, and of the one that began at ``last_begun_at`` if it is still
     open. A leader that only stalled and then went on explains no failure."""
-    periods = [(election.origin, _end_of(election)) for election in elections if not election.stalled]
+    periods = [(election.origin, _end_of(election)) for election in elections if not election.leader_stayed]
     if last_begun_at is not None and all(_end_of(election) < last_begun_at for election in elections):
         periods.append((last_begun_at, inf))
     return periods

@@ -15,8 +15,10 @@ from typing import NamedTuple
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.command_lines import shown_command
 from confman_tui.core.text.numbers import plural_s
+from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
+from confman_tui.faults.own_processes.start_record import SupervisedError
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import (
@@ -80,7 +82,7 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         return preview_power_cut(injector, kind)
     targets = restart_order(injector) if fault == ROLLING_RESTART else [view.leader]
     plans = [injector.preview(kind, node, is_round=True) for node in targets]
-    starts_as_it_ran = _check_starts(injector, kind, view.leader)
+    starts_as_it_ran = _check_starts(injector, kind)
     lines: list[str] = []
     for plan in plans:
         lines += plan.commands
@@ -104,17 +106,20 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
     return replace(plans[0], commands=tuple(lines), warning=warning)
 
 
-def _check_starts(injector: FaultInjector, kind: FaultKind, leader: str) -> bool:
-    """Return whether a drill starts the leader again as it ran. Raises FaultRefusedError if nothing would start a voter
-    that it may kill."""
+def _check_starts(injector: FaultInjector, kind: FaultKind) -> bool:
+    """Return whether a drill can start each voter that it may kill again as it ran. Raises FaultRefusedError if nothing
+    else would start one either."""
     external = injector.external_nodes
     if external is None or not injector.starts_as_it_ran_after(kind):
         return False
-    for member in injector.log.view.membership.voters:
-        if member.endpoint and (why := external.why_it_would_stay_down(member.endpoint)):
-            problem = f"{injector.short_name(member.endpoint)} could not be started again ({why})"
+    starts_all = True
+    for node in filter(None, (member.endpoint for member in injector.log.view.membership.voters)):
+        error = external.start_error(node)
+        if error is not None and not isinstance(error, SupervisedError):
+            problem = f"{injector.short_name(node)} could not be started again ({printable_line(str(error))})"
             raise FaultRefusedError(f"the drill was not started: {problem}; give --restart-cmd, or choose pause")
-    return not external.why_shown_process_is_not_startable(leader)
+        starts_all = starts_all and error is None
+    return starts_all
 
 
 def preview_undo_all(injector: FaultInjector) -> list[FaultPlan]:

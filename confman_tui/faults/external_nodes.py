@@ -37,14 +37,14 @@ from confman_tui.faults.local_nodes import processes_of
 from confman_tui.faults.local_process import MAX_COMMAND_CHARS, ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
+from confman_tui.faults.own_processes.recording import record_start
 from confman_tui.faults.own_processes.restarter import (
     Restarter,
     start_caveat_of,
     why_not_startable,
-    why_nothing_would_start,
 )
 from confman_tui.faults.own_processes.signal_reach import reach_warning
-from confman_tui.faults.own_processes.start_record import StartOutcome
+from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,
@@ -169,13 +169,15 @@ class ExternalNodes:
         """Return a clause that says why the process that `describe` has shown could not be started again, or ""."""
         return why_not_startable(self._shown_processes[node].pid)
 
-    def why_it_would_stay_down(self, node: str) -> str:
-        """Return a clause that says why neither we nor a supervisor could start the node's process again. It is empty
-        too if no process is found: the fault is then refused anyway."""
+    def start_error(self, node: str) -> NotStartableError | None:
+        """Return why the node's process could not be started again. It is None too if no process is found: the fault
+        is then refused anyway."""
         try:
-            return why_nothing_would_start(self.process_of(node).pid)
-        except FaultRefusedError:
-            return ""
+            with suppress(FaultRefusedError):
+                record_start(self.process_of(node).pid)
+        except NotStartableError as error:
+            return error
+        return None
 
     def start_caveat(self, node: str) -> str:
         """Return a sentence on what the node's last shown or killed process needs besides a start, or ""."""

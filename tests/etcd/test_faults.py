@@ -39,7 +39,7 @@ def test_after_a_failed_restart_the_next_node_is_left_alone(cluster, service, sc
     schedule = "kill node:2 @500ms for 500ms; kill node:3 @2s for 500ms"
     row = scheduled(schedule, 3, 4, f"{service} KILL {{member}}", "false {member}")
     assert (service.parent / "calls").read_text() == "KILL n2\n"
-    assert "to restart it, run: false n2" in row["reasons"][0]["text"]
+    assert "(to restart it, run: false)" in row["reasons"][0]["text"]
 
 
 def test_a_fault_that_was_not_injected_is_inconclusive(scheduled):

@@ -45,6 +45,7 @@ class Nodes:
     def __init__(self, folder, stack):
         self._folder = folder
         self._stack = stack
+        self._writes_to_terminal = False
         (folder / "node.py").write_text(NODE)
         self.ports = [server_port() for _ in range(3)]
         self.urls = tuple(f"http://127.0.0.1:{port}" for port in self.ports)
@@ -64,6 +65,7 @@ class Nodes:
 
     def start_in_tmux(self, command, typed=""):
         need("tmux")
+        self._writes_to_terminal = True
         socket_folder = self._stack.enter_context(tempfile.TemporaryDirectory())  # its path must be short
         tmux = ["tmux", "-f", os.devnull, "-S", f"{socket_folder}/s"]
         self._stack.callback(subprocess.run, [*tmux, "kill-server"], capture_output=True)
@@ -88,9 +90,10 @@ class Nodes:
         found = []
         for kind, words in ((KILL, "other nodes may stop too"), (PAUSE, "foreground job")):
             by_key = self.injector.preview(kind, self.urls[0], by_key=True).warning
-            of_drill = preview_drill(self.injector, kind, 1).warning
-            of_schedule = "".join(check_possible_targets(self.injector, kind, self.urls[:1]))
-            (warns,) = {words in text for text in (by_key, of_drill, of_schedule)}
+            texts = [by_key, "".join(check_possible_targets(self.injector, kind, self.urls[:1]))]
+            if kind is PAUSE or not self._writes_to_terminal:  # or else no drill may kill the node
+                texts.append(preview_drill(self.injector, kind, 1).warning)
+            (warns,) = {words in text for text in texts}
             found.append(warns)
         return tuple(found)
 

@@ -355,7 +355,7 @@ def test_a_listener_that_asks_for_the_next_run_gets_it(engine, server):
 
 
 @pytest.mark.heavy
-def test_a_folder_that_vanishes_spoils_the_files_only(engine, server, tmp_path):
+def test_a_folder_that_vanishes_is_made_again(engine, server, tmp_path):
     folder = tmp_path / "results"
     folder.mkdir()
     engine.set_targets(server.url, (server.url,))
@@ -369,8 +369,8 @@ def test_a_folder_that_vanishes_spoils_the_files_only(engine, server, tmp_path):
 
     outcome = engine.run(plan(seconds=None, csv_prefix=folder / "small-x"), on_sample=remove).result(DEADLINE_S)
     assert outcome.requests == server.control()["put"] > 0
-    assert outcome.files == ()
-    assert outcome.file_error == "Locust's CSV files small-x_*.csv were not written: No such file or directory."
+    assert (len(outcome.files), outcome.file_error) == (4, "")
+    assert str(outcome.requests) in (folder / "small-x_stats.csv").read_text().splitlines()[-1].split(",")
 
 
 @pytest.mark.heavy

@@ -67,7 +67,7 @@ def test_a_result_that_can_not_be_written_is_reported(url, tmp_path):
 def test_a_scenario_without_any_success_is_exit_1(url, tmp_path):
     """Somebody removes the seeded keys during the first scenario: the second finds none of them."""
     arguments = ["--headless", "--nodes", url, "--scenario", "read-1u,read-10u", "--duration", "1", "--rate", "20"]
-    with hosted(arguments, tmp_path) as program:
+    with hosted([*arguments, "--verify", "off"], tmp_path) as program:
         program.wait_said("read-1u started:")
         for number in range(5):
             address = f"{url}/api/v1/namespaces/bench-small-{number:03d}"

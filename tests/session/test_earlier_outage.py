@@ -73,6 +73,7 @@ async def test_an_outage_is_not_put_down_to_a_later_kill():
 
 @pytest.mark.heavy
 @pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
-@pytest.mark.parametrize(("since_s", "exit_code"), [(4, 4), (12, 0)])
+@pytest.mark.parametrize(("since_s", "exit_code"), [(4, 4), (12, 1)])
 async def test_only_an_earlier_fault_excuses_writes_that_do_not_resume(since_s, exit_code):
+    """Once its node has recovered, it no longer excuses the failed requests."""
     assert verdict_of(await run_with_refusals(since_s, 21)).exit_code == exit_code

@@ -13,7 +13,7 @@ from tests.support.lying_servers import Whole
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.model import NODES
-from tests.support.simulation.session import run_command
+from tests.support.simulation.session import open_session, request_scenarios, run_command
 
 pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
@@ -135,3 +135,22 @@ async def test_a_watch_fails_if_it_ends_long_after_the_last_leader(dead, watch_s
             cluster.later(2, partial(cluster.apply, FaultKind.KILL, node))
         ended = await run_command(f"watch --for {watch_s}s", SimpleNamespace(urls=NODES))
     assert ended.exit_code == exit_code, ended.stdout
+
+
+async def test_a_lost_seeded_key_is_counted_once_in_a_suite():
+    async with Failing(0) as cluster:
+        asyncio.get_running_loop().call_later(2, cluster.lose_a_seeded_key)
+        ended = await run_command("--scenario write-1u,write-10u,read-1u --rate 10 --duration 3 --late 0", cluster)
+    assert [result.verification.lost for result in ended.session.result.scenarios] == [1, 0, 0]
+
+
+@pytest.mark.parametrize(("removed_keys", "lost"), [(1, 1), (FEW_KEYS // 2, 0), (FEW_KEYS, 0)])
+async def test_only_whole_namespaces_that_go_between_runs_are_another_tools_doing(removed_keys, lost):
+    line = "--duration 1 --rate 10 --late 0"
+    async with Whole() as cluster, open_session(line, cluster, interactive=True) as (session, recorded):
+        await request_scenarios(session, recorded, ("read-1u",))
+        for namespace, key in sorted(session.cluster.dataset.keys)[:removed_keys]:
+            cluster.lose(namespace, key, 0, 1, 2)
+        (result,) = await request_scenarios(session, recorded, ("read-1u",))
+    assert result.verification.lost == lost
+    assert lost or result.outcome.failures == 0

@@ -42,8 +42,8 @@ def words(ended):
 )
 async def test_downtime_that_has_not_ended_can_fail_an_upper_limit_but_not_pass_one(expressions, expected, exit_code):
     refuses = all_fail(2, 11, otherwise=0.02)
-    ended = await run_on(refuses, f"--scenario write-10u {limits(*expressions)}", refuses)
-    assert (states(ended), ended.exit_code) == (expected, exit_code)
+    ended = await run_on(refuses, f"--scenario write-10u {limits(*expressions, 'failures.rate<99%')}", refuses)
+    assert (states(ended), ended.exit_code) == ([*expected, "held"], exit_code)
     (document,) = ended.document["scenarios"]
     assert document["lower_bounds"] == ["client_stall_s", "longest_without_writes_s"]
     saved = result_from(document)
@@ -61,8 +61,9 @@ async def test_writes_that_did_not_resume_keep_their_exit_code():
 async def test_writes_that_resume_after_the_load_are_not_said_to_have_stayed_down():
     hangs = all_hang(0.5, 7, otherwise=0.02)
     ended = await run_on(hangs, "--scenario write-10u --rate 20", hangs)
-    (reason,) = verdict_of(ended.result).failures
+    reason, consequence = verdict_of(ended.result).failures
     assert (reason.word, ended.exit_code) == ("writes resumed after the load", 4)
+    assert consequence.word == "too many requests failed"
     assert "writes resumed after the load" in ended.stderr
     assert "did not resume" not in ended.stdout + ended.stderr
 
@@ -91,12 +92,10 @@ async def test_only_a_stall_that_lasts_is_a_lower_bound(takes, state):
     assert states(ended) == [state]
 
 
-async def test_a_latency_limit_warns_if_the_timeouts_would_have_broken_it():
+async def test_a_latency_limit_counts_the_timeouts():
     expressions = ("read.p(99)<1s", "read.avg<100ms", "read.max[3s]<1s", "read.med<1s", "read.max<10s")
     ended = await run_on(every(10, 60, otherwise=0.02), f"--scenario read-10u --rate 20 {limits(*expressions)}")
-    assert (states(ended), ended.exit_code) == (["held"] * 5, 0)
-    assert [threshold.is_in_doubt for threshold in ended.result.thresholds] == [True, True, True, False, False]
-    assert words(ended).count("threshold omits timeouts") == 3
+    assert (states(ended), ended.exit_code) == ([*["broken"] * 3, "held", "inconclusive"], 9)
 
 
 async def test_fast_errors_cast_no_doubt_on_a_latency_limit():

@@ -15,9 +15,10 @@ from tests.support.workloads import finding
 pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
 
 
-async def test_requests_that_fail_without_a_fault_give_a_warning():
+async def test_a_few_requests_that_fail_without_a_fault_give_a_warning():
     async with SimulatedStore() as store:
-        store.on_load_write = lambda key: "error" if key[-1] in "13579" else "store"
+        outcomes = iter(["store", "error", "store", "error"])
+        store.on_load_write = lambda key: next(outcomes, "store")
         ended = await run_with_plugin("--json --scenario write-1u --duration 1s", store)
     (row,) = ended.document["scenarios"]
     assert (ended.exit_code, row["state"]) == (0, "marked")

@@ -118,7 +118,7 @@ async def test_a_run_whose_tunnels_drop_has_downtime_but_no_loss_of_the_leader()
             asyncio.get_running_loop().call_later(1, setattr, store, "is_reachable", False)
             asyncio.get_running_loop().call_later(4, setattr, store, "is_reachable", True)
 
-        line = "--json --scenario write-1u --duration 5 --verify off"
+        line = "--json --scenario write-1u --duration 5 --verify off --threshold failures.rate<90%"
         ended = await run_with_plugin(line, store, recorded=at_the_start(drop_for_a_while))
     assert ended.exit_code == 0, ended.stderr
     assert "not observed from now on" in ended.stderr

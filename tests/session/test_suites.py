@@ -214,7 +214,7 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
 
     code, text = command(capsys, "compare before..after --fail-on worse")
     assert code == 8, text
-    assert re.match(r"worse: mixed writes are 7.2× slower, and write-10u [\d.]+×\n", text)
+    assert re.match(r"worse: write-10u is 4.1× slower, and mixed writes [\d.]+×\n", text)
     assert re.findall(r"(?m)^(\S+(?: \w+s)?)(?: +[\d,.]+){2} ", text) == [
         *ALL[:-1],
         "mixed-10u reads",

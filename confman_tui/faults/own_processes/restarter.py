@@ -21,7 +21,7 @@ from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.own_processes.recording import check_startable, find_twin, record_start
-from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome, StartRecord, SupervisedError
+from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome, StartRecord
 
 STARTER_MODULE = "confman_tui.faults.own_processes.starter"
 _STARTER_TIMEOUT_S = 10.0
@@ -46,17 +46,6 @@ def why_not_startable(pid: int) -> str:
     """Return a clause that says why this process could not be started again after a kill; empty if it could."""
     try:
         record_start(pid)
-    except NotStartableError as error:
-        return printable_line(str(error))
-    return ""
-
-
-def why_nothing_would_start(pid: int) -> str:
-    """Like `why_not_startable`, but empty too if a supervisor may start the process."""
-    try:
-        record_start(pid)
-    except SupervisedError:
-        return ""
     except NotStartableError as error:
         return printable_line(str(error))
     return ""

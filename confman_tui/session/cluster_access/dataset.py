@@ -61,6 +61,8 @@ class Dataset:
         self._seeding_ended_at: float | None = None
         self.maybe_overwritten = False
         """Whether a locustfile has written since seeding, and so may have changed seeded values."""
+        self.has_lost_seeds = False
+        """Whether a run has reported seeded keys as lost, which have not been written again since."""
         self.has_keys_of_runs = False
         """Whether the tier may have more than its seeded keys, from runs of this session or of an earlier one."""
         self.seeds_checked_until = 0.0
@@ -142,8 +144,18 @@ class Dataset:
             known += self.run_writes.as_seeds()
         return known
 
-    def note_seeds_checked(self, until: float) -> None:
+    def note_seeds_checked(self, until: float, *, has_lost_some: bool = False) -> None:
         self.seeds_checked_until = until
+        self.has_lost_seeds = has_lost_some
+
+    async def emptied_namespaces(self, node: str) -> list[str]:
+        """Return the namespaces of seeded keys in which ``node`` has no key at all. Raises ClusterError."""
+        emptied = []
+        for namespace, key in dict(self.keys).items():
+            is_missing = await self._client.get_entry(node, namespace, key) is None
+            if is_missing and not await self._client.count_entries(node, (namespace,)):
+                emptied.append(namespace)
+        return emptied
 
     def note_writing_run(self) -> None:
         self.has_keys_of_runs = True
@@ -187,6 +199,7 @@ class Dataset:
         progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
         self.keys = await seeding.seed(self._client, self._leader, self.tier, size, progress, self._stop)
         self.written_until = self._clock()
+        self.has_lost_seeds = False
         self.seeded = not self._stop.is_set()
         if self.seeded:
             self._write_seeded_key_list()
@@ -219,6 +232,7 @@ class Dataset:
                 self._client, self._leader, self.namespaces, self.keys, self.seeded_value_bytes, progress, stop
             )
             self.written_until = self._clock()
+            self.has_lost_seeds = False
             await self.remove_spent_probe_keys()
             self.has_keys_of_runs = stop.is_set()
         except ClusterError:

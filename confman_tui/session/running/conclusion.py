@@ -146,7 +146,7 @@ async def _read_back(
         verification = await verify_run(session, run, history, read_back, claim)
     if verification is not None:
         if seeds and not verification.inconclusive:
-            dataset.note_seeds_checked(outcome.ended)
+            dataset.note_seeds_checked(outcome.ended, has_lost_some=verification.lost_seeded > 0)
         if verification.passed:
             add_run = dataset.run_writes.add_run
             await session.final_checks.compute(add_run, log, run.plan.namespaces, run.plan.payload_bytes)
@@ -199,9 +199,11 @@ def _report_findings(
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings
     monitor = session.cluster.monitor
+    # The seeded keys alone are older than what a node may have got wrong.
+    of_writes = verification if verification is not None and verification.has_writes else None
     monitor.health.record_data_check(
         monitor.view,
-        right=nodes_found_right(verification, monitor.view.readable),
+        right=nodes_found_right(of_writes, monitor.view.readable),
         differing=nodes_found_to_differ(verification, run.findings),
     )
 

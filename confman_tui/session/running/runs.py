@@ -141,6 +141,8 @@ async def _prepare_data(session: Session, scenario: Scenario, step: SeriesStep |
     if dataset.maybe_overwritten and has_built_in_reads:
         session.report_phase(Phase.SEEDING, "again, after a locustfile")
         await dataset.reseed(dataset.seeded_value_bytes)
+    elif dataset.has_lost_seeds and dataset.seeded:  # or else each later run would count the same loss
+        await reset_to_seeded(session)
 
     if step is not None:
         if step.prepare is not None:

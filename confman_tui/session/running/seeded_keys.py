@@ -8,9 +8,8 @@ from collections.abc import Iterator
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.operation import Operation
 from confman_tui.measurement.plan import RunPlan
-from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
-from confman_tui.session.running.seeding import reset_to_seeded
+from confman_tui.session.running.seeding import reset_to_seeded, was_disturbed_since_seeds_were_seen
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -55,20 +54,11 @@ async def return_to_seeded_keys(session: Session) -> None:
     dataset = session.cluster.dataset
     if session.settings.no_cleanup or session.settings.read_only or not dataset.has_keys_of_runs:
         return
-    if _was_disturbed(session.cluster, max(dataset.seeded_at, dataset.seeds_checked_until)):
+    if was_disturbed_since_seeds_were_seen(session.cluster):
         session.report_phase(Phase.CLEANING, "back to the seeded state")
         await dataset.remove_keys_of_runs()
     else:
         await reset_to_seeded(session)
-
-
-def _was_disturbed(cluster: ClusterConnection, since: float) -> bool:
-    incidents = cluster.incidents
-    elections = filter(None, (*incidents.elections, incidents.current_election()))
-    has_crashes = cluster.node_monitor is not None and bool(cluster.node_monitor.crashes_since(since))
-    times = (*(fault.at for fault in incidents.faults), *(election.origin for election in elections))
-    was_absent = (incidents.restarts.detector.last_absent_at or 0.0) >= since
-    return has_crashes or was_absent or any(at >= since for at in times)
 
 
 def _workload_seeds(plan: RunPlan, limit: int, seeded_at: float) -> Iterator[Operation]:

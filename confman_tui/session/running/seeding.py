@@ -12,9 +12,12 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.core.errors import ClusterError
+from confman_tui.core.text.numbers import name_list
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
-from confman_tui.session.events import Phase
+from confman_tui.session.events import Level, Phase
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
 from confman_tui.settings.volume import SeedVolume
@@ -64,8 +67,37 @@ async def count_commits_and_seed(session: Session) -> None:
     """Begin a suite, a series or a lone run: note for its saved runs how many entries the nodes have committed, which
     tells comparisons whether they were cold, and then seed the data if it is missing."""
     session.saver.add_run_fields(commits_before=await session.cluster.commits_before_seeding())
+    await _notice_removed_namespaces(session)
     await seed_if_needed(session)
     session.cluster.keys_seeded_ahead = 0
+
+
+async def _notice_removed_namespaces(session: Session) -> None:
+    """Count the data as unseeded if another tool has removed whole namespaces while the dashboard was idle, as the
+    cleanup of Confman's own benchmark does. After a disturbance they may be lost, which the next read-back reports."""
+    cluster = session.cluster
+    dataset = cluster.dataset
+    leader = cluster.monitor.view.leader
+    if not (session.interactive and dataset.seeded and leader) or session.settings.read_only:
+        return
+    try:
+        emptied = await unless_stopped(dataset.emptied_namespaces(leader), session.stops.activity)
+    except ClusterError, StoppedError:
+        return
+    if emptied and not was_disturbed_since_seeds_were_seen(cluster):
+        session.notice(f"something else has removed {name_list(emptied)}: seeding again", Level.WARNING)
+        dataset.note_missing_keys(was_emptied=len(emptied) == len(dataset.namespaces))
+
+
+def was_disturbed_since_seeds_were_seen(cluster: ClusterConnection) -> bool:
+    """Return whether there was a fault, election, crash or restart since the seeded keys were written or read back."""
+    since = max(cluster.dataset.seeded_at, cluster.dataset.seeds_checked_until)
+    incidents = cluster.incidents
+    elections = filter(None, (*incidents.elections, incidents.current_election()))
+    has_crashes = cluster.node_monitor is not None and bool(cluster.node_monitor.crashes_since(since))
+    times = (*(fault.at for fault in incidents.faults), *(election.origin for election in elections))
+    was_absent = (incidents.restarts.detector.last_absent_at or 0.0) >= since
+    return has_crashes or was_absent or any(at >= since for at in times)
 
 
 async def reseed_if_payload_changed(session: Session, *workloads: Workload) -> None:

@@ -207,7 +207,7 @@ async def test_a_fault_from_a_key_that_no_schedule_can_hold_is_said_to_be_left_o
         session.cluster.incidents.fault_tracker.inject(FaultKind.KILL, cluster.urls[2], BY_USER, keep_quorum=False)
         (result,) = await running
     assert result.reproduce_needs == ("faults_by_key",)
-    assert scenarios_page([result]).repeat_notes == ("it leaves out the faults that you caused with keys",)
+    assert scenarios_page([result]).repeat_additions.notes == ("it leaves out the faults that you caused with keys",)
 
 
 @pytest.mark.heavy

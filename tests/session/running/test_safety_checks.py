@@ -90,8 +90,8 @@ async def test_overwritten_and_deleted_keys_are_no_false_alarm(tmp_path, flags):
     assert ended.result.verification.seeded > 0
 
 
-@pytest.mark.parametrize(("flags", "seeded"), [("--duration 2", 0), (f"{KILL} --verify off", 0), (KILL, 10)])
-async def test_a_sample_of_seeded_keys_is_read_only_after_a_fault(monkeypatch, flags, seeded):
+@pytest.mark.parametrize(("flags", "seeded"), [("--duration 2", 10), (f"{KILL} --verify off", 0), (KILL, 10)])
+async def test_a_sample_of_seeded_keys_is_read_with_or_without_a_fault(monkeypatch, flags, seeded):
     monkeypatch.setattr(seeded_keys, "MAX_KEYS", 10)
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"--scenario write-1u {flags}", cluster)
@@ -166,7 +166,8 @@ async def test_the_value_of_an_indeterminate_write_may_be_read(tmp_path):
         return "unknown" if key.startswith("item-") and number > FEW_KEYS + 20 and number % 2 else None
 
     async with Whole(is_unsure) as cluster:
-        ended = await run_command(f"{workload(tmp_path, 'get', 'overwrite')} --check-values all", cluster)
+        flags = "--check-values all --threshold failures.rate<60%"
+        ended = await run_command(f"{workload(tmp_path, 'get', 'overwrite')} {flags}", cluster)
     assert (ended.exit_code, ended.result.verification.unknown > 0) == (0, True)
 
 

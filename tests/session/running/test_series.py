@@ -64,6 +64,7 @@ async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_p
         "small-write-stress-10u-users-1_timeline.csv",
         "small-write-stress-10u-users-3_timeline.csv",
         ".gitignore",
+        ".published.json",
         "runs",
     }
     with (RESULTS / "small-write-stress-10u_users.csv").open(newline="") as stream:

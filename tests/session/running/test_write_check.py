@@ -212,7 +212,7 @@ async def test_writes_on_one_node_are_inconclusive_while_the_others_cannot_be_re
         ended = await run_command(WRITE, cluster)
     verification = ended.document["scenarios"][0]["verification"]
     assert (ended.exit_code, verification["nodes_read"], verification["nodes"]) == (errors.EXIT_INCONCLUSIVE, 1, 3)
-    assert verification["unproven"] == verification["acknowledged"] > 0
+    assert verification["unproven"] == verification["acknowledged"] + FEW_KEYS > FEW_KEYS
     assert (verification["lost"], verification["judged"], verification["passed"]) == (0, False, False)
 
 

@@ -22,6 +22,7 @@ from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import Whole, WritesOfTheRun
+from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.session import open_session
 
 pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
@@ -129,7 +130,7 @@ async def test_the_writes_of_an_interrupted_run_are_inconclusive(tmp_path):
     verified = result.verification
     assert verified is not None
     assert verified.acknowledged > 0
-    assert (verified.checked, verified.unread, verified.inconclusive) == (0, len_of(verified), True)
+    assert (verified.checked, verified.unread, verified.inconclusive) == (0, len_of(verified) + FEW_KEYS, True)
     assert [reason.code for reason in session.result.verdict.failures] == [EXIT_INTERRUPTED, EXIT_INCONCLUSIVE]
 
 
