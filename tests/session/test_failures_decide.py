@@ -8,8 +8,11 @@ from types import SimpleNamespace
 import pytest
 
 from confman_tui.core.errors import Reason
+from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.measurement.failure_causes import Cause
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.lying_servers import Whole
+from tests.support.simulation import engine
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.model import NODES
@@ -154,3 +157,15 @@ async def test_only_whole_namespaces_that_go_between_runs_are_another_tools_doin
         (result,) = await request_scenarios(session, recorded, ("read-1u",))
     assert result.verification.lost == lost
     assert lost or result.outcome.failures == 0
+
+
+@pytest.mark.parametrize(("cause", "reads_back"), [(Cause.THIS_MACHINE, False), (Cause.RESET, True)])
+async def test_a_reading_run_without_free_ports_leaves_the_seeded_keys_to_the_next(monkeypatch, cause, reads_back):
+    async def fail(user, node, prepared):
+        await asyncio.sleep(0.01)
+        return RequestFailure(cause)
+
+    monkeypatch.setattr(engine._User, "send", fail)
+    async with Whole() as cluster:
+        ended = await run_command("--scenario read-1u --rate 10 --duration 2", cluster)
+    assert (ended.result.verification is not None) is reads_back

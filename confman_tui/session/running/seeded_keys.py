@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.operation import Operation
+from confman_tui.measurement.failure_causes import LOCAL_CAUSES
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.events import Phase
 from confman_tui.session.running.seeding import reset_to_seeded, was_disturbed_since_seeds_were_seen
@@ -33,7 +34,7 @@ def value_check_mode(session: Session, workload: Workload) -> str:
 async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHistory) -> list[Operation]:
     """Return a `Kind.SEED` for each key to read back; none unless the run knows every write to them."""
     dataset = session.cluster.dataset
-    if not controls_keys(session.settings, run.plan.workload):
+    if not controls_keys(session.settings, run.plan.workload) or _can_wait_for_next_run(session, run):
         return []
     verify = session.settings.verify
     limit = min(verify.sample, MAX_KEYS) if verify.mode == "sample" else MAX_KEYS
@@ -46,6 +47,13 @@ async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHis
     if run.outcome is not None and not run.outcome.invalid:
         seeds += _workload_seeds(run.plan, limit, run.nodes.began)
     return seeds
+
+
+def _can_wait_for_next_run(session: Session, run: ScenarioRun) -> bool:
+    """Return whether a run that only read has used up this machine's ports or files, with no disturbance of the
+    cluster. The read-back would fail like its requests, and hide that cause behind an inconclusive check."""
+    lacked_resources = run.outcome is not None and not LOCAL_CAUSES.isdisjoint(run.outcome.failures_by_cause)
+    return lacked_resources and not run.plan.write_share and not was_disturbed_since_seeds_were_seen(session.cluster)
 
 
 async def return_to_seeded_keys(session: Session) -> None:
