@@ -5,7 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.session.events import ScenarioStarted
 from confman_tui.storage.runs.run_store import RunStore
+from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import run_command
 
@@ -42,3 +44,18 @@ async def test_a_folder_that_is_removed_during_a_run_is_made_again(command):
     assert run.manifest.complete
     assert {"events.ndjson.gz", "history.bin.gz", "write.hlog"} <= {path.name for path in run.folder.iterdir()}
     assert (RESULTS / "small-key-registry.json").exists()
+
+
+@pytest.mark.parametrize("flags", ["--scenario write-1u,read-1u", "--scenario write-1u --repeat 2"])
+async def test_the_earlier_runs_of_the_command_get_their_results_back(flags):
+    recorded = RecordedEvents()
+
+    def is_second_start(event):
+        return len(recorded.of(ScenarioStarted)) == 2
+
+    async with SimulatedCluster() as cluster:
+        recorded.when(is_second_start, lambda: cluster.later(1, lambda: shutil.rmtree(RESULTS)))
+        ended = await run_command(f"{flags} --rate 5 --duration 3 --late 0 --report html", cluster, recorded)
+    assert ended.exit_code == 0, ended.stderr
+    store = RunStore(RESULTS)
+    assert [run.result().outcome.requests for run in store.stored(store.runs())] == [15, 15]

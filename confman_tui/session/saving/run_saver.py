@@ -74,6 +74,8 @@ class RunSaver:
         self._watch_folder: RunFolder | None = None
         self._series_folders: dict[str, RunFolder] = {}
         self._first_repeat_series_id = self._first_repeat_run_id = ""
+        self._writers_since_idle: list[ResultWriter] = []
+        """Those of the runs that were started together, such as a suite's."""
         self._is_in_suite = False
         self._first_run_of_suite: Manifest | None = None
 
@@ -88,6 +90,8 @@ class RunSaver:
 
     def record_event(self, event: Event) -> None:
         self._latest_state_events.update(event)
+        if isinstance(event, PhaseChanged) and event.phase is Phase.IDLE:
+            self._writers_since_idle = []
         run, series = self._run_recording, self._series_recording
         if run is None and series is None:
             return
@@ -136,8 +140,16 @@ class RunSaver:
                 suite_entries_before=first.entries_before,
                 suite_started=first.started,
             )
+        if folder is not None:
+            folder.on_restored = self._restore_earlier_results
         run.writer.folder = folder
+        self._writers_since_idle.append(run.writer)
         self._run_recording = self._start_recording(folder)
+
+    def _restore_earlier_results(self) -> None:
+        """A run in progress was removed, as by ``git clean``, and so probably were those that it belongs with."""
+        for writer in self._writers_since_idle:
+            writer.save_again_if_removed()
 
     @contextmanager
     def saving_as_suite(self) -> Iterator[None]:

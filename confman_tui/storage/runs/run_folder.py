@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+from collections.abc import Callable
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -29,6 +30,8 @@ class RunFolder:
     def __init__(self, output_dir: Path, manifest: Manifest) -> None:
         """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
         self._is_discarded = False
+        self.on_restored: Callable[[], None] = lambda: None
+        """Called when `restore` has had to make the folder again."""
         parent = output_dir / RUNS_FOLDER
         try:
             ensure_output_folder(parent)
@@ -59,10 +62,14 @@ class RunFolder:
         """Return the folder's path, and make the folder again if somebody has removed it during the run. A run that was
         complete stays removed, since the user may have meant it."""
         if not (self.manifest.complete or self._is_discarded or (self.path / FILE_NAME).exists()):
-            with contextlib.suppress(OSError, ResultsError):  # writing the next file names the cause
-                ensure_output_folder(self.path)
-                write_manifest(self.path, self.manifest)
+            self.make_again()
+            self.on_restored()
         return self.path
+
+    def make_again(self) -> None:
+        with contextlib.suppress(OSError, ResultsError):  # writing the next file names the cause
+            ensure_output_folder(self.path)
+            write_manifest(self.path, self.manifest)
 
     @property
     def removed(self) -> bool:

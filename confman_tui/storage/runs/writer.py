@@ -39,9 +39,12 @@ class ResultWriter:
     """None if the folder could not be created: results are then only published."""
     publishes: bool = True
     """False for a result that is saved again after a later one has taken its place in the output folder."""
+    saved: ScenarioResult | None = None
+    """What `save_scenario` was last given."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
         """Save one repeat's result in its folder and mark the run complete (for a drill, `write_drill` does that)."""
+        self.saved = result
         if folder := self._folder_unless_removed():
             with reporting_errors(self.report_error):
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
@@ -51,6 +54,12 @@ class ResultWriter:
                     **manifest_fields_of(result),
                     complete=folder.manifest.complete or folder.manifest.kind is not RunKind.DRILL,
                 )
+
+    def save_again_if_removed(self) -> None:
+        """Bring back a finished run's result. Its events and history were only in the folder."""
+        if self.saved is not None and self.folder is not None and self.folder.removed:
+            self.folder.make_again()
+            self.save_scenario(self.saved)
 
     def publish_scenario(self, result: ScenarioResult, step_stem: str = "") -> ScenarioResult:
         """Write the result to the output folder and return it with the file names. For a series step, whose file names
