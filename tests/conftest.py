@@ -22,6 +22,7 @@ from hypothesis.internal.conjecture import providers
 
 from confman_tui.core import secret
 from confman_tui.core.supervision import take_unexpected
+from confman_tui.core.text import command_lines
 from tests.support.cpu_times import recording_cpu_time
 from tests.support.ready_cluster import ready_cluster
 from tests.support.server_ports import release_ports
@@ -153,6 +154,7 @@ def ports_are_released():
 def no_secrets_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(secret, "_known", secret._KnownSecrets())
     monkeypatch.setattr(secret, "_known_or_suspect", secret._KnownSecrets())
+    monkeypatch.setattr(command_lines, "_commands", frozenset())
 
 
 @pytest.fixture(autouse=True)

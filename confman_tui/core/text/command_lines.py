@@ -81,4 +81,12 @@ def _replacer(commands: frozenset[_Command], *, is_json: bool) -> Callable[[str]
         patterns.append(f"(?:{'|'.join(map(re.escape, spellings(command.beginning)))}){rest}")
         programs.append(min(spellings(command.program)))
     any_command = re.compile("|".join(f"({pattern})" for pattern in patterns))
-    return lambda text: any_command.sub(lambda found: programs[(found.lastindex or 1) - 1], text)
+    beginnings = {spelling for command in commands for spelling in spellings(command.beginning)}
+
+    def replace_commands(text: str) -> str:
+        # Most texts have no command, and the pattern takes far longer to find that out.
+        if not any(beginning in text for beginning in beginnings):
+            return text
+        return any_command.sub(lambda found: programs[(found.lastindex or 1) - 1], text)
+
+    return replace_commands

@@ -63,7 +63,8 @@ class RunFolder:
         complete stays removed, since the user may have meant it."""
         if not (self.manifest.complete or self._is_discarded or (self.path / FILE_NAME).exists()):
             self.make_again()
-            self.on_restored()
+            if (self.path / FILE_NAME).exists():
+                self.on_restored()
         return self.path
 
     def make_again(self) -> None:
