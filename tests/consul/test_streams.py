@@ -5,6 +5,7 @@ import pytest
 from tests.support.consul import STEADY, consul_cluster
 from tests.support.hosted_program import hosted, run_hosted
 from tests.support.light_runs import CALM
+from tests.support.restarted_nodes import ending_restarted_nodes
 from tests.support.streams import running, workload
 
 pytestmark = pytest.mark.consul
@@ -89,7 +90,7 @@ def test_sessions_of_a_deregistered_node_are_no_violation(tmp_path):
     ],
 )
 def test_a_leader_fault_raises_no_alarm(tmp_path, fault, duration):
-    with consul_cluster() as consul:
+    with consul_cluster() as consul, ending_restarted_nodes(consul.urls):
         arguments = [*run_with_streams(consul, tmp_path, duration), "--json", "--faults", fault, "--allow-faults"]
         with hosted(arguments, tmp_path) as program:
             found = findings(program)

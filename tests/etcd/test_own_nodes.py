@@ -1,14 +1,10 @@
 """Drills and schedules with ``--allow-faults`` on an etcd that the user has started."""
 
-import signal
-from contextlib import suppress
-
 import pytest
 
-from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.local_process import find_listener
 from tests.support.etcd_members import etcd_members
 from tests.support.program import run
+from tests.support.restarted_nodes import ending_restarted_nodes
 from tests.support.saved_texts import saved_texts
 
 pytestmark = [pytest.mark.etcd, pytest.mark.linux]
@@ -18,13 +14,8 @@ LOAD = ["--headless", "--users", "2", "--rate", "40", "--allow-faults", "--repor
 
 @pytest.fixture
 def cluster():
-    with etcd_members() as started:
-        try:
-            yield started
-        finally:
-            for member in started.members:
-                with suppress(FaultRefusedError):
-                    find_listener(member.url).send_signal(signal.SIGKILL)
+    with etcd_members() as started, ending_restarted_nodes(started.urls):
+        yield started
 
 
 @pytest.mark.parametrize(
