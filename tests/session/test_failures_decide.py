@@ -10,8 +10,10 @@ import pytest
 from confman_tui.core.errors import Reason
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.measurement.failure_causes import Cause
+from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.lying_servers import Whole
+from tests.support.session_events import RecordedEvents
 from tests.support.simulation import engine
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.light import FEW_KEYS
@@ -169,3 +171,39 @@ async def test_a_reading_run_without_free_ports_leaves_the_seeded_keys_to_the_ne
     async with Whole() as cluster:
         ended = await run_command("--scenario read-1u --rate 10 --duration 2", cluster)
     assert (ended.result.verification is not None) is reads_back
+
+
+class FailingInOneRun(Failing):
+    """Fails half of the writes while the run of this number, from 1, has its load."""
+
+    def __init__(self, recorded, number):
+        super().__init__(5)
+        self._recorded = recorded
+        self._number = number
+        self.failed = False
+
+    def _is_of_load(self, method, path):
+        is_running = [event.phase for event in self._recorded.of(PhaseChanged)[-1:]] == [Phase.RUNNING]
+        fails = is_running and len(self._recorded.of(ScenarioStarted)) == self._number
+        fails = super()._is_of_load(method, path) and fails
+        self.failed |= fails
+        return fails
+
+
+@pytest.mark.parametrize(
+    ("flags", "failing_run", "exit_code"),
+    [
+        pytest.param("--scenario write-10u --rate 10,20 --step 3", 1, 1, id="the first step"),
+        pytest.param("--scenario write-10u --rate 10,20 --step 3", 2, 0, id="a later step finds the limit"),
+        pytest.param("--scenario write-10u --rate 10 --duration 3 --repeat 2", 1, 1, id="the first repeat"),
+        pytest.param("--scenario write-10u,read-1u --rate 10 --duration 3", 1, 1, id="the first scenario"),
+        pytest.param("--scenario write-10u --rate 10 --count 30 --warmup 1", 1, 1, id="a count and a warm-up"),
+    ],
+)
+async def test_which_of_several_runs_can_fail_by_its_requests(flags, failing_run, exit_code):
+    recorded = RecordedEvents()
+    async with FailingInOneRun(recorded, failing_run) as cluster:
+        ended = await run_command(f"{flags} --late 0", cluster, recorded)
+    assert cluster.failed
+    assert ended.exit_code == exit_code, ended.stdout
+    assert ended.stdout.startswith("failed") == bool(exit_code)

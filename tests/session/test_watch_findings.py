@@ -35,3 +35,16 @@ def test_only_a_critical_alarm_or_a_contradiction_fails_a_watch(kind, severity, 
     problem = AnyProblem(kind=kind, severity=severity, topic="NOSPACE")
     watched.health.add(SimpleNamespace(at=100.0, findings=[problem], members=()))
     assert [finding.exit_code for finding in health_findings(watched, 101.0)] == codes
+
+
+@pytest.mark.parametrize("kind", [Problem.NO_COMMITS, Problem.NOT_SERVING])
+@pytest.mark.parametrize(("stuck_s", "has_ended", "fails"), [(20, False, True), (5, False, False), (20, True, False)])
+def test_a_watch_fails_if_its_cluster_is_still_stuck_after_the_usual_election(kind, stuck_s, has_ended, fails):
+    watched = WatchSummary()
+    problem = AnyProblem(kind=kind, severity=Severity.CRITICAL, topic="")
+    for second in range(stuck_s + 1):
+        watched.health.add(SimpleNamespace(at=100.0 + second, findings=[problem], members=()))
+    if has_ended:
+        watched.health.add(SimpleNamespace(at=101.0 + stuck_s, findings=[], members=()))
+    findings = health_findings(watched, 101.0 + stuck_s, usual_election_s=9.0)
+    assert (EXIT_UNHEALTHY in [finding.exit_code for finding in findings]) is fails

@@ -73,8 +73,9 @@ def watch_findings(timeline: RunTimeline, now: float, usual_election_s: float) -
 def health_findings(
     watched: WatchSummary, now: float, usual_election_s: float = LONGEST_ELECTION_S
 ) -> Iterator[Finding]:
-    """Yield failures for critical alarms and for members that contradict each other, and warnings for restarts, other
-    problems, time without a leader that no ordinary election explains, and time that was not observed."""
+    """Yield failures for critical alarms, members that contradict each other and a cluster that is still stuck. Yield
+    warnings for restarts, other problems, time without a leader that no ordinary election explains, and time that was
+    not observed."""
     if (restarts := restarts_finding(watched.restarts)) is not None:
         yield replace(restarts, check="")
     # While the whole cluster restarts, no node is reachable. The restart's own warning covers that gap.

@@ -1,18 +1,21 @@
 """Runs that would harm the cluster are refused before their first write."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import UsageError
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.existing_data import refuse_writes
+from confman_tui.session.cluster_access.quota import StorageQuota
 from confman_tui.session.running.preflight import preflight
 from confman_tui.settings.volume import UnconfirmedVolumeError
 from confman_tui.systems.vitals import Vitals
 from confman_tui.workloads.data.space import USABLE_SHARE, stored_bytes
 from tests.support.load_runs import plan
 from tests.support.lying_servers import Whole
-from tests.support.simulation.session import open_session
+from tests.support.simulation.session import open_session, settings_of
 
 
 @pytest.fixture
@@ -55,3 +58,13 @@ def test_read_only_refuses_any_scenario_that_is_not_known_to_only_read(writing):
     refuse_writes(False, [writing])
     with pytest.raises(UsageError, match=f"--read-only: {writing} writes"):
         refuse_writes(True, ["read-1u", writing])
+
+
+@pytest.mark.parametrize(
+    ("flags", "is_confirmed"),
+    [("", False), ("--yes", True), ("--yes --kill-cmd 'kill {port}' --faults 'kill leader @1s'", False)],
+)
+def test_a_yes_that_fault_commands_need_allows_no_more_of_the_quota(flags, is_confirmed):
+    cluster = SimpleNamespace(urls=[f"http://127.0.0.1:{port}" for port in (1, 2, 3)])
+    settings = settings_of(f"--scenario write-1u {flags}", cluster)
+    assert StorageQuota(None, None, print, settings).is_confirmed is is_confirmed
