@@ -208,6 +208,38 @@ def test_a_reset_of_the_statistics_is_noticed_once_users_run(
     assert (ended.outcome.reset_ignored, ended.outcome.task_errors) == (is_ignored, ()), ended.output
 
 
+BROADCASTING = """
+import gevent
+from locust.runners import MasterRunner
+
+def note_number(environment, msg, **_):
+    with open(f"numbers-{environment.runner.worker_index}", "a") as file:
+        file.write(f"{msg.data[0]} ")
+    if msg.data[0] == 19:
+        open(f"looked-{environment.runner.worker_index}", "w").close()
+
+@events.init.add_listener
+def prepare(environment, **_):
+    environment.runner.register_message("number", note_number)
+
+@events.test_start.add_listener
+def broadcast(environment, **_):
+    if isinstance(environment.runner, MasterRunner):
+        other = gevent.spawn(lambda: None)
+        for number in range(20):
+            environment.runner.send_message("number", [number, "x" * 100_000])
+        assert not other.dead
+"""
+
+
+def test_a_broadcast_arrives_in_order_and_no_worker_can_be_removed_during_it(nodes, tmp_path):
+    """If another greenlet ran, as it does when a run is stopped at its start, Locust's loop could raise KeyError."""
+    ended = run_locustfile(LOOKING + BROADCASTING, nodes, users=2, workers=2, until=lambda: have_both_looked(tmp_path))
+    assert (ended.outcome.task_errors, ended.outcome.locust_exit_code) == ((), 0), ended.output
+    for file in tmp_path.glob("numbers-*"):
+        assert file.read_text().split() == [str(number) for number in range(20)]
+
+
 SLOW_MASTER = """
 from pathlib import Path
 from locust.runners import MasterRunner

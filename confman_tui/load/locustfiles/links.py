@@ -30,18 +30,35 @@ class _Link:
 
     def send(self, message: Any) -> None:
         """Send from another greenlet: Locust kills its own, which would leave half a message."""
-        spawn_beside_locustfile(self._send_whole, message.serialize()).join()
+        spawn_beside_locustfile(self.send_frame, message.serialize()).join()
 
-    def _send_whole(self, data: bytes) -> None:
+    def send_frame(self, data: bytes) -> None:
         with self._send_lock, contextlib.suppress(OSError):  # the main process reports a process that has ended
             protocol.send_frame(self._socket, data)
+
+
+class _QueuedLink(_Link):
+    """A link whose `send` lets no other greenlet run, like that of Locust's own socket. The master relies on this: it
+    sends in loops over its workers, which fail if a worker is removed meanwhile."""
+
+    def __init__(self, fd: int) -> None:
+        super().__init__(fd)
+        self._outbox: Any = Queue()
+        spawn_beside_locustfile(self._send_queued)
+
+    def send(self, message: Any) -> None:
+        self._outbox.put(message.serialize())
+
+    def _send_queued(self) -> None:
+        for data in self._outbox:
+            self.send_frame(data)
 
 
 class MasterLinks:
     """The master's ends of the links."""
 
     def __init__(self, fds: Sequence[int]) -> None:
-        self._links = [_Link(fd) for fd in fds]
+        self._links = [_QueuedLink(fd) for fd in fds]
         self._link_by_worker: dict[str, _Link] = {}
         self._inbox: Any = Queue()
         self._readers = [spawn_beside_locustfile(self._read, link) for link in self._links]
