@@ -95,6 +95,14 @@ async def test_timeouts_count_in_a_limit_on_latency(limit, exit_code):
     assert ("timed out or got no response" in " ".join(ended.stdout.split())) == bool(exit_code)
 
 
+@pytest.mark.parametrize(("tenths", "exit_code", "capacity"), [(1, 9, None), (0, 0, 6)])
+async def test_a_search_does_not_go_down_until_a_trial_passes_by_luck(tenths, exit_code, capacity):
+    line = "capacity --scenario write-10u --rate 6 --max-rate 6 --step 2 --threshold p99<1s --request-timeout 2s --json"
+    async with Failing(tenths, status=None) as cluster:
+        ended = await run_command(line, cluster)
+    assert (ended.exit_code, ended.document["capacity_rps"]) == (exit_code, capacity)
+
+
 @pytest.mark.parametrize(
     "flags",
     [

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
+from math import ceil
 from pathlib import Path
 from typing import Any, TypedDict
 
@@ -304,6 +305,9 @@ def _step_length_caveats(series: RunSeries) -> list[str]:
     if count is not None:
         limit = f", and a limit of {series.step_s:g} s" if series.step_s else ""
         return [f"each step had a count of {count:,}{limit}"]
+    longest_s = max((round(result.outcome.window_s or 0) for result in series.results), default=0)
+    if series.capacity is not None and longest_s > ceil(series.step_s):
+        return [f"each step lasted {series.step_s:g} to {longest_s} s"]
     return [f"each step lasted {series.step_s:g} s"] if series.step_s else []
 
 

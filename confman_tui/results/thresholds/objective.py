@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from math import ceil
 
 import msgspec
 
@@ -28,6 +29,8 @@ DEFAULT_FAILURE_THRESHOLD = "failures.rate<0.1%"
 _NO_ELECTION_THRESHOLD = "elections.count==0 abort"
 MAX_BACKLOG_SHARE = 0.03
 """A trial that ends with more than this share of its requests still queued did not keep up."""
+MIN_TRIAL_REQUESTS = 100
+"""A trial below the search's first rate has at least this many requests."""
 _MAX_BUSY_CONNECTIONS_SHARE = 0.8
 """A trial has too few connections if its rate would keep more than this fraction of them busy without queueing."""
 
@@ -77,6 +80,20 @@ class CapacityObjective(msgspec.Struct, frozen=True):
     @property
     def latency_limit_s(self) -> float:
         return self.thresholds[0].limit / 1e6
+
+    def trial_length_s(self, rate: int, first_rate: int, step_s: float) -> float:
+        """Return how long a trial at this rate lasts: ``step_s``, or longer if the search has had to go below its
+        ``first_rate``. Otherwise it would go on down until a trial had so few requests that it passed by luck.
+
+        Such a trial has `MIN_TRIAL_REQUESTS`. A higher percentile gets more, such as 1,000 for a p99.9, but no more
+        than the first trial had.
+        """
+        if rate >= first_rate:
+            return step_s
+        percents = [threshold.percent for threshold in self.thresholds if threshold.percent is not None]
+        for_percentile = max((round(100 / (100 - percent)) for percent in percents if percent < 100), default=0)
+        requests = max(MIN_TRIAL_REQUESTS, min(for_percentile, first_rate * step_s))
+        return max(step_s, float(ceil(requests / rate)))
 
     def throughput_failures(self, best: ScenarioResult) -> tuple[str, ...]:
         """Return a message for each throughput threshold that the ``best`` trial fails."""

@@ -155,13 +155,15 @@ class _CapacitySearch:
             if not await self._wait_until_drained():
                 return f"the cluster did not drain within {session.settings.wait_s:g} s"
             term = session.cluster.monitor.view.term
-            result = await run_scenario(session, self._scenario, self._trial_step(rate, len(found.trials) + 1))
+            length_s = self._objective.trial_length_s(rate, self._start_rate, self._step_s)
+            step = replace(self._trial_step(rate, len(found.trials) + 1), duration_s=length_s)
+            result = await run_scenario(session, self._scenario, step)
             if result is None:
                 raise StoppedError
             points = (*series.points, SeriesPoint(rate, (result,)))
             idle_s = min(self._idle_latency_s, *((one.results[0].outcome.p50_us or inf) / 1e6 for one in points))
             new_term = term is not None and (session.cluster.monitor.view.term or 0) > term
-            latest = self._objective.classify_trial(result, self._step_s, idle_s, new_term=new_term)
+            latest = self._objective.classify_trial(result, length_s, idle_s, new_term=new_term)
             found = replace(found, trials=(*found.trials, latest))
             saver.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
             if latest.on_busy_machine and not any(trial.on_busy_machine for trial in found.trials[:-1]):

@@ -59,6 +59,23 @@ def test_a_limit_that_is_not_the_clusters_gives_at_least():
     assert capped.is_lower_bound
 
 
+@pytest.mark.parametrize(
+    ("limit", "rate", "seconds"),
+    [
+        ("p(99)", 100, 10),
+        ("p(99)", 25, 10),
+        ("p(99)", 6, 17),
+        ("avg", 1, 100),
+        ("p(100)", 1, 100),
+        ("p(99.9)", 25, 40),
+        ("p(99.999)", 25, 40),
+    ],
+)
+def test_a_trial_below_the_first_rate_has_enough_requests_for_its_percentile(limit, rate, seconds):
+    objective = CapacityObjective.of([parse(f"write.{limit}<1s")], by_name("write-10u"), 10.0)
+    assert objective.trial_length_s(rate, first_rate=100, step_s=10.0) == seconds
+
+
 def trial_result(outcome=None, **changes):
     outcome = result_samples.outcome(**{"failures": 0, "requests": 1320, **(outcome or {})})
     result = result_samples.result(**{"outcome": outcome, "rate": 88.0, "elections": (), **changes})
