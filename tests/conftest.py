@@ -118,6 +118,9 @@ def pytest_collection_finish() -> None:
     """What is loaded now stays: no collection of garbage in a test need walk it, a million objects, again."""
     gc.collect()
     gc.freeze()
+    # The program only asks whether any object is frozen, at each command and run. Counting these walks them all.
+    frozen = gc.get_freeze_count()
+    gc.get_freeze_count = lambda: frozen
 
 
 @pytest.hookimpl(trylast=True)
