@@ -31,6 +31,7 @@ from textual.geometry import Region
 from textual.markup import parse_style
 from textual.message import Message
 from textual.message_pump import MessagePump
+from textual.messages import Prune
 from textual.screen import Screen, ScreenResultType
 from textual.strip import Strip
 from textual.style import Style as VisualStyle
@@ -187,13 +188,18 @@ def screen_of(node: DOMNode) -> Screen[Any] | None:
 
 class ClosableScreen(Screen[ScreenResultType]):
     """A screen that closes only itself, and in order. In Textual 8.2, `dismiss` closes whichever screen is on top, and
-    a screen that fails while it is mounted keeps its widgets and timers for good."""
+    a screen that fails while it is mounted keeps its widgets and timers for good. Its workers are cancelled only after
+    its widgets were removed, so one that ends meanwhile does not find them."""
 
     IGNORES_EARLY_INPUT: ClassVar[bool] = False
     """Whether keys and clicks that arrived before the screen was drawn are dropped."""
 
     def dismiss(self, result: ScreenResultType | None = None) -> AwaitComplete:
         return super().dismiss(result) if self.is_active else AwaitComplete()
+
+    async def on_prune(self, event: Prune) -> None:
+        for node in self.walk_children(with_self=True):
+            self.workers.cancel_node(node)
 
     async def _dispatch_message(self, message: Message) -> None:
         try:

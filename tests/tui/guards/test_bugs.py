@@ -4,6 +4,7 @@ import asyncio
 from contextlib import asynccontextmanager
 
 import pytest
+from textual.widgets import Static
 
 from confman_tui.core.errors import EXIT_CRASH
 from confman_tui.core.traceback_file import save_traceback
@@ -14,7 +15,7 @@ from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.saved_runs import reading
 from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.confirm import ConfirmDialog
-from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.state import updates
 from confman_tui.tui.widgets.header import Header
@@ -134,3 +135,31 @@ def test_only_the_first_traceback_is_saved_and_elsewhere_if_need_be(tmp_path, mo
     (saved,) = {save_traceback(error, tmp_path / "file" / "results") for error in (first, ValueError())}
     assert saved.is_relative_to(tmp_path / "state")
     assert [line for line in saved.read_text().splitlines() if "Error" in line] == ["OSError", "KeyError", "ValueError"]
+
+
+async def test_a_worker_whose_result_comes_while_its_dialog_closes_is_no_bug(tmp_path):
+    loaded = asyncio.Event()
+
+    class SlowToRemove(Static):
+        async def on_unmount(self):
+            await until(lambda: not self.screen.query("#result"), "the removal of the other widget")
+            loaded.set()
+            await until(lambda: self.screen.worker.is_finished, "the worker's end")
+
+    class Loading(Dialog):
+        def compose(self):
+            yield Static(id="result")
+            yield SlowToRemove()
+
+        def on_mount(self):
+            self.worker = self.run_worker(self.load())
+
+        async def load(self):
+            await loaded.wait()
+            self.query_one("#result", Static).update("loaded")
+
+    async with open_screen(tmp_path) as board:
+        dialog = Loading()
+        await board.app.push_screen(dialog)
+        await board.app.pop_screen()
+        assert (loaded.is_set(), dialog.worker.is_cancelled, board.app.crash) == (True, True, None)
