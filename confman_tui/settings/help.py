@@ -64,7 +64,7 @@ HELP_OVERRIDES = {
     CAPACITY: {
         "scenario": "request mix to send (default: write-10u)",
         "threshold": "such as 'write.p(99)<20ms' (default: p99 < 50 ms)",
-        "step": "length of a trial (default: 10s)",
+        "step": "length of a trial; one at a low rate may be longer (default: 10s)",
         "rate": "rate of the first trial (default: 100)",
         "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
         "users": "concurrent requests (default: as the rate needs, up to 256)",

@@ -10,6 +10,7 @@ import pytest
 from confman_tui.core.errors import Reason
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.measurement.failure_causes import Cause
+from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.lying_servers import Whole
@@ -95,12 +96,14 @@ async def test_timeouts_count_in_a_limit_on_latency(limit, exit_code):
     assert ("timed out or got no response" in " ".join(ended.stdout.split())) == bool(exit_code)
 
 
-@pytest.mark.parametrize(("tenths", "exit_code", "capacity"), [(1, 9, None), (0, 0, 6)])
-async def test_a_search_does_not_go_down_until_a_trial_passes_by_luck(tenths, exit_code, capacity):
+@pytest.mark.parametrize(("tenths", "exit_code", "capacity", "lengths"), [(1, 9, None, "2 to 100"), (0, 0, 6, "2")])
+async def test_a_search_does_not_go_down_until_a_trial_passes_by_luck(tenths, exit_code, capacity, lengths):
     line = "capacity --scenario write-10u --rate 6 --max-rate 6 --step 2 --threshold p99<1s --request-timeout 2s --json"
     async with Failing(tenths, status=None) as cluster:
         ended = await run_command(line, cluster)
     assert (ended.exit_code, ended.document["capacity_rps"]) == (exit_code, capacity)
+    (page,) = command_pages(ended.session.result)
+    assert f"each step lasted {lengths} s" in page.caveats
 
 
 @pytest.mark.parametrize(

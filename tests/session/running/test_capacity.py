@@ -76,6 +76,11 @@ def test_a_trial_below_the_first_rate_has_enough_requests_for_its_percentile(lim
     assert objective.trial_length_s(rate, first_rate=100, step_s=10.0) == seconds
 
 
+@pytest.mark.parametrize("rate", [6, 12])
+def test_a_trial_from_the_first_rate_up_lasts_one_step_however_few_its_requests(rate):
+    assert OBJECTIVE.trial_length_s(rate, first_rate=6, step_s=2.0) == 2
+
+
 def trial_result(outcome=None, **changes):
     outcome = result_samples.outcome(**{"failures": 0, "requests": 1320, **(outcome or {})})
     result = result_samples.result(**{"outcome": outcome, "rate": 88.0, "elections": (), **changes})
