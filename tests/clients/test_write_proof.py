@@ -39,9 +39,13 @@ def test_a_write_that_is_forwarded_and_then_redirected_is_no_phantom(tmp_path, a
     with odd_store() as store:
         respond, seen, doomed = store.respond, set(), set()
 
+        def is_chosen(key):
+            is_seeded = (tmp_path / "results/small-key-registry.json").exists()  # a random seeded key may look alike
+            return is_seeded and key[-7:-3] == "0000" and key[-1] in "01"
+
         def respond_oddly(node, path, token, call):
             for key, value in call.get("put", {}).items():
-                if key not in seen and key[-7:-3] == "0000" and key[-1] in "01" and node in applied_on:
+                if key not in seen and is_chosen(key) and node in applied_on:
                     store.data[key] = value
                     doomed.add(key)
                 seen.add(key)
@@ -51,7 +55,9 @@ def test_a_write_that_is_forwarded_and_then_redirected_is_no_phantom(tmp_path, a
 
         store.respond = respond_oddly
         flags = plugin_flags(tmp_path, MINIMAL + "    forwards_requests = True\n", store.urls)
+        flags += ["--threshold", "failures.rate<50%"]  # up to an eighth are rejected, which would fail the run
         done = run(["--headless", "--json", "--scenario", "write-10u", "--duration", "1s", *flags], tmp_path)
+    assert done.returncode == code, done.stderr
     (row,) = json.loads(done.stdout)["scenarios"]
-    assert (done.returncode, bool(row["verification"]["phantom"])) == (code, bool(code)), done.stderr
+    assert bool(row["verification"]["phantom"]) == bool(code), done.stderr
     assert row["failures"] > 0
