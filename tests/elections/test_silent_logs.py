@@ -8,9 +8,12 @@ from confman_tui.elections.text.of_events import hidden_votes_text
 from tests.support.observed_election import NAMES, NODES, ORIGIN, B, C, ObservedElection
 
 
-def election_with(logging, library=RaftLibrary.ETCD, now_s=5.0, state=LogState.COMMAND, is_concluding=False):
+def election_with(
+    logging, library=RaftLibrary.ETCD, now_s=5.0, reports=((-50, LogState.COMMAND),), is_concluding=False
+):
     seen = ObservedElection(library=library)
-    seen.sources.set_log_sources([LogSource(node, state) for node in NODES], ORIGIN - 50)
+    for at_s, state in reports:
+        seen.sources.set_log_sources([LogSource(node, state) for node in NODES], ORIGIN + at_s)
     seen.poll(1.1, B, "leader", 3, B)
     seen.poll(1.2, C, "follower", 3, B)
     if B in logging:
@@ -31,12 +34,26 @@ def election_with(logging, library=RaftLibrary.ETCD, now_s=5.0, state=LogState.C
         ((B,), {"library": RaftLibrary.HASHICORP}, []),
         ((), {"now_s": 2.5}, []),
         ((), {"now_s": 2.5, "is_concluding": True}, [B, C]),
-        ((), {"state": LogState.FILE}, []),
+        ((), {"reports": [(-50, LogState.FILE)]}, []),
+        ((), {"reports": [(0.01, LogState.COMMAND)]}, [B, C]),
+        ((B, C), {"reports": [(0.01, LogState.COMMAND)]}, []),
     ],
 )
 def test_only_a_node_that_must_have_logged_counts_and_only_once_its_lines_are_overdue(logging, options, silent):
     unread = election_with(logging, **options).context.unread_logs
     assert list(unread) == [LogSource(node, LogState.COMMAND_SILENT) for node in silent]
+
+
+@pytest.mark.parametrize(
+    ("reports", "state"),
+    [
+        pytest.param([(0.01, LogState.OFF)], LogState.OFF, id="first reported after the leader's last poll"),
+        pytest.param([(-50, LogState.NO_READER), (0.01, LogState.COMMAND)], LogState.NO_READER, id="followed late"),
+    ],
+)
+def test_a_log_that_was_not_followed_at_the_elections_start_is_unread(reports, state):
+    unread = election_with((), reports=reports).context.unread_logs
+    assert list(unread) == [LogSource(node, state) for node in NODES]
 
 
 def test_the_election_view_says_so():

@@ -147,8 +147,9 @@ def test_a_log_command_that_prints_nothing_is_named_after_an_election(tmp_path):
         arguments = ["watch", "--json", "--nodes", ",".join(cluster.urls), "--poll-timeout", "2s", "--log-cmd", command]
         watch = stack.enter_context(hosted(arguments, tmp_path))
         wait_for(lambda: len(list(tmp_path.glob("*.followed"))) == 3, "the log commands")
+        watch.wait_event("leader_serving")
         cluster.leader().kill()
-        assert wait_for(states) == {"command_silent"}
+        assert wait_for(states, watch.printed) == {"command_silent"}
 
 
 @pytest.mark.etcd

@@ -90,6 +90,7 @@ class ElectionSources:
         self._members = [_Members()]
         self._membership: Membership | None = None
         self._library: RaftLibrary | None = None
+        self._has_log_sources = False
         self.silent_logs = SilentLogs()
         self.revision = 0
         """A count of changes, not a store's revision. It rises with anything that may change an election's record."""
@@ -140,8 +141,17 @@ class ElectionSources:
         self.revision += len(messages)
 
     def set_log_sources(self, sources: Sequence[LogSource], at: float) -> None:
-        self.silent_logs.set_sources(sources, at)
+        """Record where the logs come from, from ``at`` on.
+
+        The first report also holds for the time before it. The nodes are polled before their logs are looked for, so
+        an election can begin earlier, and its logs must not count as read by default.
+        """
         unread = tuple(source for source in sources if not source.is_followed)
+        if not self._has_log_sources:
+            self._has_log_sources = True
+            self._members = [replace(members, unread_logs=unread) for members in self._members]
+            at = -inf
+        self.silent_logs.set_sources(sources, at)
         self._set_members(at, replace(self._members[-1], unread_logs=unread))
 
     def add_scrape(self, scrape: NodeScrape) -> None:
