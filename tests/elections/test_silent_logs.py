@@ -5,7 +5,7 @@ import pytest
 from confman_tui.cluster.node_logs import LogSource, LogState
 from confman_tui.elections.events import RaftLibrary
 from confman_tui.elections.text.of_events import hidden_votes_text
-from tests.support.observed_election import NAMES, NODES, ORIGIN, B, C, ObservedElection
+from tests.support.observed_election import NAMES, NODES, ORIGIN, A, B, C, ObservedElection
 
 
 def election_with(
@@ -54,6 +54,13 @@ def test_only_a_node_that_must_have_logged_counts_and_only_once_its_lines_are_ov
 def test_a_log_that_was_not_followed_at_the_elections_start_is_unread(reports, state):
     unread = election_with((), reports=reports).context.unread_logs
     assert list(unread) == [LogSource(node, state) for node in NODES]
+
+
+def test_the_first_report_holds_even_if_it_comes_after_the_leader_was_seen_down():
+    seen = ObservedElection()
+    seen.poll(0.05, A, "refused")
+    seen.sources.set_log_sources([LogSource(B, LogState.OFF)], ORIGIN + 0.1)
+    assert seen.election(1.2).context.unread_logs == (LogSource(B, LogState.OFF),)
 
 
 def test_the_election_view_says_so():
