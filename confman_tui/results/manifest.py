@@ -13,9 +13,10 @@ from confman_tui.results.metrics import lost_writes, lower_bounds_in, values_in
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
+from confman_tui.results.warmth import Warmth
 from confman_tui.settings.scenarios import shown_run_name
 
-SCHEMA_VERSION = 10
+SCHEMA_VERSION = 11
 """Version of ``run.json``, to be raised by one with every addition."""
 _FIRST_VERSION_WITH_WINDOW = 8
 _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE = 9
@@ -214,6 +215,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     commits_before: int | None = None
     """The most entries that a Confman node had committed since its start, before the seeding for the run or for its
     suite, series or first repeat; None if unknown."""
+    warmth: Warmth = Warmth.UNKNOWN
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""
