@@ -115,6 +115,8 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
     fault: str = ""
     """The fault of the drill round in each sample; empty for scenarios."""
     warmup_s: float
+    warms_new_nodes: bool = False
+    """Whether Confman's new nodes get their own warm-up, before any of ``warmup_s``."""
     planned_pairs: int
     fail_on_worse: bool = False
     file_system: str = ""

@@ -9,7 +9,7 @@ Example: in ``ab old.toml new.toml --users 10``, both sides share ``--users 10``
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 from pathlib import Path
@@ -19,7 +19,7 @@ from typing import NamedTuple
 from confman_tui.ab.build_files import FileDigests
 from confman_tui.ab.fingerprint import SideIdentity, differences_between, fingerprints_of
 from confman_tui.ab.model import SIDES, Experiment, MeasuredLoad, SideName
-from confman_tui.ab.words import differences_text
+from confman_tui.ab.words import differences_text, warmup_text
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide_in_own_text
@@ -36,13 +36,19 @@ from confman_tui.settings.resolution import Flags
 from confman_tui.settings.scenarios import DRILL_NAME, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.setting import ENV_PREFIX, PROGRAM
 from confman_tui.settings.sources.origins import Rank
+from confman_tui.systems import CONFMAN
+from confman_tui.systems.launch import LaunchKind
 
 DEMO_WARMUP_S = 2.0
+_LAUNCH_FILE_WARMUP_S = 5.0
+_BUILD_WARMUP_S = 60.0
+"""For a Confman build that can't get the warm-up of new nodes. .NET compiles for up to 50 s under load."""
 # Rough times for the first estimate; later estimates use the samples' own times.
 _START_AND_STOP_S = 6.0
 _VERIFY_S = 1.5
 _DRILL_ROUND_S = 15.0
 _REQUEST_S = 0.01
+_WARMING_S = 40.0
 
 _SESSION_FLAGS = ("config", "output-dir", "label", "theme")
 _CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *CLUSTER_FLAGS)
@@ -74,7 +80,7 @@ class ExperimentPlan:
         pairs = experiment.planned_pairs
         loads = ", ".join(load.name for load in experiment.loads)
         total = estimated_time(2 * pairs * self.estimated_sample_s)
-        text = f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
+        text = f"{pairs} pairs of {loads}, with {warmup_text(experiment)} on each new cluster: {total}"
         if pairs < MIN_PAIRS:
             text += f"; fewer than {MIN_PAIRS} pairs give numbers but no answer"
         if not experiment.differences:
@@ -90,7 +96,8 @@ class ExperimentPlan:
         else:
             rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
             durations_s = [rounds * _DRILL_ROUND_S]
-        return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in durations_s)
+        start_s = _START_AND_STOP_S + (_WARMING_S if self.experiment.warms_new_nodes else 0.0)
+        return start_s + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in durations_s)
 
 
 def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
@@ -124,6 +131,7 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
         loads=_measured_loads(settings_a, settings_b),
         fault=settings.fault if settings_a.traits.runs_fault_rounds else "",
         warmup_s=max(settings_a.warmup_s, settings_b.warmup_s),
+        warms_new_nodes=not settings_a.warmup_given,
         planned_pairs=settings.pairs,
         fail_on_worse=settings.fail_on == "worse",
     )
@@ -143,17 +151,18 @@ def _for_samples(
     sides: Mapping[SideName, ResolvedSettings], flags: Flags, varied_flags: Collection[str]
 ) -> dict[SideName, ResolvedSettings]:
     """Make each side's settings those of a single sample, with the same warm-up and relay on both sides."""
+    warms_new_nodes = _can_warm_new_nodes([side.settings for side in sides.values()])
     if "warmup" in flags or "warmup" in varied_flags:
         common_warmup_s = None
     else:
-        common_warmup_s = max(_warmup_of(side) for side in sides.values())
+        common_warmup_s = max(_warmup_of(side.settings, warms_new_nodes) for side in sides.values())
     # For --demo-rtt, the nodes may have to talk through a relay that delays their messages. If only one side had that
     # relay, its own cost would count as an effect of the latency.
     both_need_relay = "demo-rtt" in varied_flags and any(side.settings.demo_relay for side in sides.values())
 
     adjusted = {}
     for name, side in sides.items():
-        settings = _for_one_sample(side.settings, common_warmup_s)
+        settings = replace(_for_one_sample(side.settings, common_warmup_s), warmup_given=not warms_new_nodes)
         if both_need_relay:
             settings = replace(settings, demo_relay=True)
         adjusted[name] = replace(side, settings=settings)
@@ -303,9 +312,31 @@ def _as_list(value: object) -> list[str]:
     return list(value) if isinstance(value, list | tuple) else []
 
 
-def _warmup_of(side: ResolvedSettings) -> float:
-    spec = side.settings.launch_spec
-    return max(side.settings.warmup_s, DEMO_WARMUP_S if spec is None else spec.warmup_s)
+def _can_warm_new_nodes(sides: Sequence[Settings]) -> bool:
+    """Return whether both sides get the warm-up of Confman's new nodes: they are two builds or two launch files of
+    Confman, nobody has chosen another warm-up, and they are not drills."""
+    kinds = set()
+    for side in sides:
+        spec = side.launch_spec
+        if spec is None or spec.system != CONFMAN.facts.name or side.traits.runs_fault_rounds:
+            return False
+        if side.warmup_given or spec.warmup_s is not None:
+            return False
+        kinds.add(spec.kind)
+    return len(kinds) == 1
+
+
+def _warmup_of(side: Settings, warms_new_nodes: bool) -> float:
+    """Return the seconds of warm-up before each load. A launch file has some in any case: it may start a store that
+    only has Confman's API."""
+    spec = side.launch_spec
+    if spec is None:
+        needed_s = DEMO_WARMUP_S
+    elif spec.kind is LaunchKind.CONFMAN:
+        needed_s = 0.0 if warms_new_nodes else _BUILD_WARMUP_S
+    else:
+        needed_s = _LAUNCH_FILE_WARMUP_S if spec.warmup_s is None else spec.warmup_s
+    return max(side.warmup_s, needed_s)
 
 
 def _for_one_sample(settings: Settings, warmup_s: float | None) -> Settings:

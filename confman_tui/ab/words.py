@@ -16,6 +16,7 @@ from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.pauses import pause_text
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.results.verdict import Verdict, finding_label, label_of, verdict_from_reasons
+from confman_tui.results.warmth import WARMING_REQUESTS
 
 LEGEND = (
     "A, B: geometric means, or plain means for failures and for a metric that was 0 in a sample. "
@@ -163,12 +164,21 @@ def _value_text(value: str | None) -> str:
     return one_line(value, 60) or "empty"
 
 
+def warmup_text(experiment: Experiment) -> str:
+    timed = f"{experiment.warmup_s:g} s of warm-up"
+    if not experiment.warms_new_nodes:
+        return timed
+    if not experiment.warmup_s:
+        return f"{WARMING_REQUESTS:,} requests of warm-up"
+    return f"{timed} (after {WARMING_REQUESTS:,} requests for cold nodes)"
+
+
 def method_text(experiment: Experiment) -> str:
     cluster = "a new cluster"
     if experiment.file_system:
         cluster += f" with its data on {one_line(experiment.file_system, 40)}"
     is_warmup_varied = any(difference.name == "warmup" for difference in experiment.differences)
-    warmup = "its warm-up" if is_warmup_varied else f"{experiment.warmup_s:g} s of warm-up"
+    warmup = "its warm-up" if is_warmup_varied else warmup_text(experiment)
     measurement = f"one drill round ({experiment.fault})" if experiment.fault else "the measurement"
     return f"each sample: {cluster}, {warmup}, then {measurement}"
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 import ipaddress
 import socket
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 
 import msgspec
@@ -132,6 +132,20 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
     return processes
 
 
+def youngest_local_start(nodes: Collection[str]) -> float | None:
+    """Return when the youngest node's process started, in epoch seconds. Return None if any node is on another
+    machine, or may be behind a tunnel: a process with a forwarder's name, or one that has connected to others and is
+    not known to be a node. Blocks as `processes_of` does."""
+    processes = processes_of(local_nodes(nodes))
+    if len(processes) < len(nodes):
+        return None
+    unproven = processes.keys() - _nodes_themselves(processes)
+    with suppress(*PROCESS_ERRORS):
+        if not any(_Sockets.of(processes[node]).has_connected for node in unproven):
+            return max(process.create_time() for process in processes.values())
+    return None
+
+
 def is_known_forwarder(process: psutil.Process) -> bool:
     return process.name() in _FORWARDERS
 
@@ -140,9 +154,7 @@ def only_relays(process: psutil.Process) -> bool:
     """Return whether the process is seen to have opened connections to others, and to store nothing. Only Linux
     shows whether a process writes its files."""
     with suppress(*PROCESS_ERRORS):
-        sockets = _Sockets.of(process)
-        has_connected = bool(sockets.links) and not sockets.has_only_clients
-        return has_connected and sys.platform == "linux" and not _writes_a_file(process)
+        return _Sockets.of(process).has_connected and sys.platform == "linux" and not _writes_a_file(process)
     return False
 
 
@@ -251,6 +263,11 @@ class _Sockets(msgspec.Struct, frozen=True):
             if not (was_accepted or leads_to_itself):
                 return False
         return bool(self.links)
+
+    @property
+    def has_connected(self) -> bool:
+        """Whether it has opened a connection to another process."""
+        return bool(self.links) and not self.has_only_clients
 
 
 def _writes_a_file(process: psutil.Process) -> bool:

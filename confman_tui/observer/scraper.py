@@ -7,7 +7,7 @@ import asyncio
 import ssl
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 import httpx
 
@@ -25,6 +25,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.sizes import format_size
 from confman_tui.core.supervision import report_if_bug
+from confman_tui.systems.builtin.confman_metrics import DEMO_TARGET_INFO
 from confman_tui.systems.interface import Metrics
 from confman_tui.systems.members import MAX_MEMBERS
 
@@ -67,6 +68,7 @@ class _NodeScraper:
         self._transport = LightTransport(tls)
         self._last_scrape_at = float("-inf")
         self.has_metrics = True
+        self.is_demo = False
         self._previous_totals: tuple[float, NodeTotals] | None = None
 
     def next_scrape_at(self, polling_fast: bool) -> float:
@@ -93,6 +95,7 @@ class _NodeScraper:
             report_if_bug(error)
             return NodeScrape(self.node, self._clock(), classify(error)[1])
         self.has_metrics = True
+        self.is_demo = DEMO_TARGET_INFO.encode() in body
         before, self._previous_totals = self._previous_totals, (began, totals)
         # Behind a load balancer, each scrape may reach another member, whose counters can't be subtracted.
         activity = totals.since(before[1], before[0], ended) if before and not is_balancer else None
@@ -132,16 +135,22 @@ class _NodeScraper:
         return body
 
 
-async def highest_commit_count(
+class CommitCounts(NamedTuple):
+    by_node: Mapping[str, int | None]
+    """The commits of each node since its start; None if it did not show them."""
+    is_demo: bool = False
+
+
+async def commit_counts(
     nodes: Iterable[str], clock: Clock, tls: ssl.SSLContext, metrics: Metrics, auth_headers: Mapping[str, str]
-) -> int | None:
-    """Scrape the responding nodes now, and return the highest count of committed entries; None without any."""
+) -> CommitCounts:
+    """Scrape these responding nodes now."""
     scrapers = [_NodeScraper(node, clock, tls, metrics, auth_headers) for node in nodes]
     for scraper in scrapers:
         scraper.is_node = True
     scrapes = await asyncio.gather(*(scraper.scrape(is_balancer=False) for scraper in scrapers))
-    counts = [scrape.health.commits for scrape in scrapes if scrape.health is not None]
-    return max((count for count in counts if count is not None), default=None)
+    by_node = {scrape.node: None if scrape.health is None else scrape.health.commits for scrape in scrapes}
+    return CommitCounts(by_node, any(scraper.is_demo for scraper in scrapers))
 
 
 class Scraper:

@@ -51,6 +51,7 @@ TOPIC_PREFIXES = {Topic.CLUSTER: "cluster: ", Topic.FAULTS: "fault: ", Topic.RUN
 PROGRESS_UNITS = {
     Phase.GATHERING: " workers",
     Phase.SEEDING: " keys",
+    Phase.WARMING: " requests",
     Phase.VERIFYING: " writes",
     Phase.FINDING: " s",
     Phase.WAITING: " s",
@@ -131,7 +132,7 @@ class Printer(WarningsOnlyPrinter):
     def _is_phase_printed(self, phase: Phase) -> bool:
         if phase in QUIET_PHASES:
             return False
-        return self._with_log or (self._bar is None and phase is not Phase.VERIFYING)
+        return self._with_log or phase is Phase.WARMING or (self._bar is None and phase is not Phase.VERIFYING)
 
     def _print_phase_or_progress(self, event: Event) -> None:
         match event:
@@ -139,7 +140,7 @@ class Printer(WarningsOnlyPrinter):
                 self._printed_at.pop(str(phase), None)
                 if self._is_phase_printed(phase):
                     self.print_line(f"{phase}{': ' + detail if detail else ''}")
-            case ProgressMade() if self._bar is None:
+            case ProgressMade() if self._bar is None and event.activity is not Phase.WARMING:
                 now_s = asyncio.get_running_loop().time()
                 self._print_progress(str(event.activity), event.done, event.total, _count_text(event), now_s)
             case SampleRecorded() if self._bar is None and self._current_scenario is not None:

@@ -316,6 +316,7 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
         "duration_s": result.duration_s,
         "final_wait_s": outcome.final_wait_s,
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
+        "warmth": result.warmth,
         "metrics": scenario_run_metrics(result),
     }
     if (usage := result.watch) is not None:

@@ -36,6 +36,7 @@ from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault, StuckNode
 from confman_tui.results.snapshots import RunSnapshots
+from confman_tui.results.warmth import Warmth
 from confman_tui.settings.options.run_parameters import UsedParameters
 from confman_tui.settings.repeat_needs import RepeatNeed
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, shown_run_name
@@ -354,6 +355,8 @@ class ScenarioResult(UsedParameters):
     """Those at the end of the last repeat; None in results of 0.11.0 or earlier."""
     logged_errors: tuple[NodeErrors, ...] = ()
     """Of the last repeat. After a fault, only those of nodes that were restarted."""
+    warmth: Warmth = Warmth.UNKNOWN
+    """That of the nodes when the last repeat began to measure."""
 
     @property
     def machine(self) -> CpuUse | None:

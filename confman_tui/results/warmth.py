@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from enum import StrEnum
 
+WARMING_REQUESTS = 10_000
+"""How many requests warm new nodes."""
+
 
 class Warmth(StrEnum):
     """The state of the nodes when a run began to measure."""

@@ -34,6 +34,9 @@ class SessionCommands(Protocol):
         """Stop the current activity and drop the queued scenarios. If scenarios were waiting for seeding to end, they
         are dropped but the seeding continues."""
 
+    def skip_warming(self) -> None:
+        """End the warm-up of new nodes, and begin the run."""
+
     def choose_tier(self, tier: str) -> None:
         """Remove the data of the current tier (a named data set size) and seed the given tier."""
 
@@ -127,7 +130,7 @@ class RefusingSession:
 
     run_scenarios = stop = choose_tier = configure = change_rate = change_users = sweep = _refuse_command
     confirm_seeding = remove_leftovers = retry = start_local_cluster = cause_fault = revive = drill = _refuse_command
-    find_capacity = reset_data = compare_data = skip_checks = _refuse_command
+    find_capacity = reset_data = compare_data = skip_warming = skip_checks = _refuse_command
 
     def start(self, sink: Sink) -> None:
         self.sink = sink

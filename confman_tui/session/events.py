@@ -57,6 +57,7 @@ class Phase(StrEnum):
     OFFLINE = "offline"
     """No cluster, no leader, or rejected credentials: waits for the user to retry (never in headless runs)."""
     SEEDING = "seeding"
+    WARMING = "warming new nodes"
     IDLE = "idle"
     WAITING = "waiting for a leader"
     RUNNING = "running"
@@ -90,6 +91,12 @@ class ProgressMade(msgspec.Struct, frozen=True):
     """The average progress per second, in the unit of ``done`` and ``total``."""
     left_s: float | None
     """Seconds left at this rate; None if unknown."""
+
+
+class WarmingSampled(msgspec.Struct, frozen=True):
+    """A second of the load that warms new nodes, which belongs to no run."""
+
+    sample: SecondSample
 
 
 @dataclass(frozen=True, slots=True)
@@ -409,6 +416,7 @@ Event = (
     | MetricsScraped
     | FactObserved
     | ProgressMade
+    | WarmingSampled
     | WritesAcknowledged
     | ScenarioStarted
     | RunDeferred

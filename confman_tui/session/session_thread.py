@@ -408,6 +408,9 @@ class SessionThread:
         self._quit_event_on_loop.set()
         activities.quit(finish_checks)
 
+    def skip_warming(self) -> None:
+        self._post_beside_current_activity(lambda session: session.stops.warming.set())
+
     def skip_checks(self) -> None:
         self._post_beside_current_activity(lambda session: session.stop_checks(StopCause.SKIPPED))
 

@@ -15,6 +15,8 @@ class Stops:
     def __init__(self) -> None:
         self.activity = asyncio.Event()
         self.verification = asyncio.Event()
+        self.warming = asyncio.Event()
+        """Ends only the warm-up of new nodes, so that the run begins."""
         self.exiting = asyncio.Event()
         self.user_quit = asyncio.Event()
         """Set with `exiting` after ``q``, a signal or an internal error, but not when the program's work is done."""

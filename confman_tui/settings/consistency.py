@@ -109,6 +109,7 @@ def _record_what_was_given(draft: SettingsDraft) -> None:
         host_given=draft.is_given("host"),
         wait_given=draft.is_given("wait"),
         payload_given=draft.is_given("payload"),
+        warmup_given=draft.is_given("warmup"),
     )
     if draft.traits.removes_leftovers and draft.given_as_flag("tier"):
         draft.settings = replace(draft.settings, clean_tier=draft.settings.tier)

@@ -40,7 +40,7 @@ HELP_OVERRIDES = {
         "scenario": "scenario to measure (repeatable; default: write-stress-10u)",
         "users": "concurrent users (default: the scenario's)",
         "duration": "measured time of each scenario (default: the scenario's)",
-        "warmup": "warm-up of each scenario (default: the longer one of the two sides)",
+        "warmup": "warm-up of each scenario (default: on Confman that of new nodes, else the sides' longer one)",
         "fault": "make each sample one drill round: kill, pause …",
         "headless": "print progress as lines instead of the live view",
         "report": "write a report of the experiment (repeatable): html, markdown, junit or a FILE so named",

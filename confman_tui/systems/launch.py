@@ -9,7 +9,6 @@ from enum import StrEnum
 from pathlib import Path
 
 CONFMAN_PROGRAM = "Confman.Api.dll"
-DEFAULT_WARMUP_S = 5.0
 DEFAULT_START_TIMEOUT_S = 60.0
 SHELLS = frozenset(("sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh"))
 _OF_OTHER_CLUSTERS = r"ETCD_(?!UNSUPPORTED_ARCH$).*|ETCDCTL_.*|CONSUL_HTTP_.*|VAULT_\w*ADDR"
@@ -51,8 +50,8 @@ class LaunchSpec:
     """The command to run for a node after each of its starts, until it succeeds; empty for none."""
     marks: tuple[str, ...] = ()
     """Regular expressions for the log lines that are shown on a node's lane."""
-    warmup_s: float = DEFAULT_WARMUP_S
-    """How long ``ab`` puts load on a new cluster before it measures."""
+    warmup_s: float | None = None
+    """How long ``ab`` puts load on a new cluster before it measures; None leaves that to ``ab``."""
     start_timeout_s: float = DEFAULT_START_TIMEOUT_S
 
     @property
@@ -114,8 +113,6 @@ def confman_launch(build: Path) -> LaunchSpec:
         # CONFMAN_NODE_ID selects fixed ports too, but no child process inherits a CONFMAN… variable.
         not_inherited=rf"(?i)ASPNETCORE_ENVIRONMENT|members__\d+|publicEndPoint|BlobStore__ClusterToken|{_OF_OTHER_CLUSTERS}",
         marks=DEFAULT_MARKS["confman"],
-        # .NET compiles for up to 50 s under load, gets eight times faster meanwhile, and has false plateaus.
-        warmup_s=60.0,
     )
 
 

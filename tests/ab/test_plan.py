@@ -6,6 +6,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from tests.support.experiments import plan_of
+from tests.support.launches import confman_build
 
 
 @pytest.fixture(autouse=True)
@@ -26,6 +27,30 @@ def test_two_specs_share_the_load_and_the_longer_warm_up():
         "8 pairs of write-stress-10u, with 7 s of warm-up on each new cluster: about 8 min"
     )
     assert [one.warmup_s for one in sides(plan_of("old.toml new.toml --warmup 0"))] == [0, 0]
+
+
+@pytest.mark.parametrize(
+    ("line", "warms_new_nodes", "warmup_s", "said"),
+    [
+        ("build build", True, 0, "10,000 requests of warm-up"),
+        ("build build --warmup 0", False, 0, "0 s of warm-up"),
+        ("build build --fault kill", False, 60, "60 s of warm-up"),
+        ("build plain.toml", False, 60, "60 s of warm-up"),
+        ("plain.toml plain.toml", True, 5, "5 s of warm-up (after 10,000 requests for cold nodes)"),
+        ("plain.toml timed.toml", False, 5, "5 s of warm-up"),
+    ],
+)
+def test_both_sides_of_confman_get_the_warm_up_of_new_nodes_or_neither(
+    tmp_path, monkeypatch, line, warms_new_nodes, warmup_s, said
+):
+    build, path = confman_build(tmp_path)
+    build.rename(tmp_path / "build")
+    monkeypatch.setenv("PATH", path)
+    (tmp_path / "plain.toml").write_text('system = "confman"\ncommand = "sleep {port}"\n')
+    (tmp_path / "timed.toml").write_text('system = "confman"\ncommand = "sleep {port}"\nwarmup = "1s"\n')
+    made = plan_of(line)
+    assert [(not one.warmup_given, one.warmup_s) for one in sides(made)] == [(warms_new_nodes, warmup_s)] * 2
+    assert f"with {said} on each new cluster" in made.announcement
 
 
 def test_a_varied_value_outweighs_a_shared_one_and_a_secret_is_no_title():

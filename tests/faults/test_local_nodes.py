@@ -8,7 +8,7 @@ from contextlib import ExitStack
 import psutil
 import pytest
 
-from confman_tui.faults.local_nodes import NodeIdentifier
+from confman_tui.faults.local_nodes import NodeIdentifier, youngest_local_start
 
 pytestmark = pytest.mark.linux
 
@@ -79,3 +79,27 @@ def test_a_tunnel_to_one_of_the_listed_nodes_is_no_node(start, tmp_path):
         with socket.create_connection(("127.0.0.1", port)) as later_client:
             later_client.recv(1)
     assert identified(a=leader, b=followers[0][0], c=followers[1][0], d=tunnel) == {"a", "b", "c"}
+
+
+def url_of(port):
+    return f"http://127.0.0.1:{port}"
+
+
+def test_local_nodes_have_the_start_of_the_youngest_whatever_their_program_is(start):
+    _, first_port = start("")
+    second, second_port = start("", first_port)
+    with socket.create_connection(("127.0.0.1", first_port)) as later_client:
+        later_client.recv(1)
+        assert youngest_local_start([url_of(first_port), url_of(second_port)]) == second.create_time()
+    lone, lone_port = start("")
+    assert youngest_local_start([url_of(lone_port)]) == lone.create_time()
+
+
+def test_one_node_behind_a_tunnel_or_without_a_process_makes_a_cluster_not_local(start, tmp_path):
+    _, hidden_port = start("")
+    _, own_port = start("")
+    _, tunnel_port = start(tmp_path / "log", hidden_port)
+    assert youngest_local_start([url_of(own_port), url_of(tunnel_port)]) is None
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        assert youngest_local_start([url_of(own_port), url_of(unused.getsockname()[1])]) is None

@@ -28,6 +28,7 @@ _DERIVED = {
     "keep_going",
     "rate_steps",
     "payload_given",
+    "warmup_given",
     "host_given",
     "wait_given",
     "workload_scenario",

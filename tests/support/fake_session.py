@@ -110,6 +110,9 @@ class FakeSession:
     def drill(self, kind: str, rounds: int, permit: object = None) -> None:
         self.calls.append(("drill", kind, rounds))
 
+    def skip_warming(self) -> None:
+        self.calls.append(("skip_warming",))
+
     def skip_checks(self) -> None:
         self.calls.append(("skip_checks",))
 

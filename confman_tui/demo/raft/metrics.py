@@ -80,7 +80,7 @@ class RaftMetrics:
         lines = [
             "# TYPE target_info gauge",
             "# HELP target_info Target metadata",
-            'target_info{service_name="confman-tui demo"} 1',
+            f"{names.DEMO_TARGET_INFO} 1",
         ]
         for family, histogram in sorted(self._histograms.items()):
             lines += _metric_family_lines(

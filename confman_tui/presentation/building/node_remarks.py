@@ -1,4 +1,4 @@
-"""Says what was seen of single nodes in a result: that one was slow or stuck, or logged errors.
+"""Says what was seen of single nodes in a result: that one was cold, slow or stuck, or logged errors.
 
 None of that changes a verdict. Where a failure or warning is about the same node, it stands in that remark, since it is
 where the reader should look first. Otherwise it is a note.
@@ -7,7 +7,7 @@ where the reader should look first. Otherwise it is a note.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import chain
+from itertools import chain, compress
 
 from msgspec import structs
 
@@ -25,8 +25,10 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.slow_nodes import Outlier, SlowNode, slow_nodes
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import verdict_of
+from confman_tui.results.warmth import Warmth
 from confman_tui.wording.base import AT_RUN_END
 
+COLD_NODES = "cold nodes"
 SLOW_NODE = "slow node"
 STUCK_NODE = "stuck node"
 LOGGED_ERRORS = "logged errors"
@@ -74,6 +76,17 @@ def _sum_of(first: NodeErrors, second: NodeErrors) -> NodeErrors:
     worse = max(first, second, key=_severity)
     after_restart = first.after_restart and second.after_restart
     return structs.replace(worse, count=first.count + second.count, after_restart=after_restart)
+
+
+def cold_nodes_notes(results: Sequence[ScenarioResult], labels: Sequence[str]) -> Iterator[Remark]:
+    """Yield one note for all runs that were measured on cold nodes. ``labels`` name the results of several."""
+    are_cold = [any(run.warmth is Warmth.COLD for run in runs_in(result)) for result in results]
+    if not any(are_cold):
+        return
+    where = ""
+    if len(labels) == len(results) and not all(are_cold):
+        where = ", ".join(compress(labels, are_cold))
+    yield Remark(COLD_NODES, "note", "measured on cold nodes, which can be five times slower", where=where)
 
 
 def slow_node_notes(results: Sequence[ScenarioResult], labels: Sequence[str], names: NodeNames) -> Iterator[Remark]:

@@ -25,7 +25,7 @@ from confman_tui.presentation.building.election_sections import (
     rounds_section,
 )
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
-from confman_tui.presentation.building.node_remarks import logged_errors_notes, slow_node_notes
+from confman_tui.presentation.building.node_remarks import cold_nodes_notes, logged_errors_notes, slow_node_notes
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
     node_timing_remarks,
@@ -402,7 +402,12 @@ def _shared_fields(
     system_notes = [Remark("caveat", "note", text, label="this system") for text in result_notes.system_remarks(runs)]
     protocols = result_notes.etcd_protocol_notes(runs)
     names = names_of(runs)
-    of_all_runs = [*slow_node_notes(runs, labels, names), *logged_errors_notes(runs, names), *redirect_remarks(runs)]
+    of_all_runs = [
+        *cold_nodes_notes(runs, labels),
+        *slow_node_notes(runs, labels, names),
+        *logged_errors_notes(runs, names),
+        *redirect_remarks(runs),
+    ]
     return {
         **remark_fields([*of_all_runs, *remarks, *system_notes], labels),
         "sections": tuple(section for section in sections if section.table),

@@ -17,9 +17,9 @@ from confman_tui.results.related_runs import without_copies
 from confman_tui.results.run_kind import RunKind
 
 NEW_FOR_S = 60.0
-_WARM_AFTER_COMMITS = 1000
+WARM_AFTER_COMMITS = 1000
 """A new cluster has committed 1 entry, and the default scenarios, which warm it, add 2,000 to 3,500."""
-_KINDS_WITH_LOAD = (RunKind.SCENARIO, RunKind.STEP, RunKind.DRILL)
+KINDS_WITH_LOAD = (RunKind.SCENARIO, RunKind.STEP, RunKind.DRILL)
 _START_TOLERANCE_S = 2.0
 """Two sessions can find start times for one process that differ by this much."""
 
@@ -56,7 +56,7 @@ def _cold_by_commits(old: Sequence[Manifest], new: Sequence[Manifest]) -> dict[O
     if old_commits is None or new_commits is None:
         return {}
     fewer, more = sorted((old_commits, new_commits))
-    if not fewer < _WARM_AFTER_COMMITS <= more:
+    if not fewer < WARM_AFTER_COMMITS <= more:
         return {}
     side: OldOrNew = "old" if old_commits == fewer else "new"
     return {side: f"the {side} side's nodes may have been cold: their commit count was {fewer:,}, against {more:,}"}
@@ -112,7 +112,7 @@ def _served_by_sides_s(
     side knows it, the nodes may have run all along, so every earlier run on the same endpoints counts. Otherwise, the
     runs that don't know it are left out.
     """
-    loads = without_copies(run for run in (*saved, *first, *second) if run.kind in _KINDS_WITH_LOAD)
+    loads = without_copies(run for run in (*saved, *first, *second) if run.kind in KINDS_WITH_LOAD)
     if any(run.cluster.demo or run.cluster.nodes_started is not None for run in (*first, *second)):
         first = [run for run in first if run.cluster.nodes_started is not None]
         second = [run for run in second if run.cluster.nodes_started is not None]
@@ -125,7 +125,7 @@ def _served_s(side: Sequence[Manifest], loads: Sequence[Manifest]) -> float | No
     repeats = [run for run in loads if run.group in groups]
     served_s = []
     for run in without_copies([*side, *repeats]):
-        earlier_load_s = sum(_load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
+        earlier_load_s = sum(load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
         served_s.append(run.warmup_s + earlier_load_s)
     return median_low(served_s) if served_s else None
 
@@ -158,7 +158,7 @@ def _ran_earlier_on_same_nodes(other: Manifest, run: Manifest) -> bool:
     return shares_endpoint and ran_after_their_start and started_at_about_same_time
 
 
-def _load_s(run: Manifest) -> float:
+def load_s(run: Manifest) -> float:
     """Return the run's length with its warm-up. An aborted run's length is unknown, and counts as 0."""
     length_s = run.warmup_s + (run.duration_s or 0.0)
     if run.ended is None:

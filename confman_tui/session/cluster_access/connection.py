@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from functools import partial
 
@@ -23,9 +23,10 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
+from confman_tui.faults.local_nodes import youngest_local_start
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
-from confman_tui.observer.scraper import highest_commit_count
+from confman_tui.observer.scraper import CommitCounts, commit_counts
 from confman_tui.session.cluster_access.connect_errors import LeaderNotListedError, LeaderNotSeenError, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
@@ -33,6 +34,7 @@ from confman_tui.session.cluster_access.existing_data import ExistingData
 from confman_tui.session.cluster_access.identify import IdentifiedCluster, nodes_of
 from confman_tui.session.cluster_access.leftovers import Leftovers
 from confman_tui.session.cluster_access.monitored_cluster import FIRST_POLLS_TIMEOUT_S, MonitoredCluster
+from confman_tui.session.cluster_access.node_warmth import NodeWarmth
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
@@ -142,6 +144,9 @@ class ClusterConnection(MonitoredCluster):
             is_users_cluster=local_cluster is None,
         )
         self.leftovers = Leftovers(self.dataset, self.data_client, self.monitor, emit, stops.activity)
+        self.warmth = NodeWarmth(
+            self._commit_counts, lambda: self.nodes_started_at, self.local_start, settings.output_dir, clock
+        )
 
     def _remember_written_keys(self, written: WrittenKeys) -> None:
         """Note each key that is written, for a system that is read back and cleaned up key by key."""
@@ -164,12 +169,20 @@ class ClusterConnection(MonitoredCluster):
     async def commits_before_seeding(self) -> int | None:
         """Return the most entries that a Confman node has committed since its start, without `keys_seeded_ahead`.
         Return None for another system, and without that metric."""
+        counts = [count for count in (await self._commit_counts()).by_node.values() if count is not None]
+        return max(0, max(counts) - self.keys_seeded_ahead) if counts else None
+
+    async def _commit_counts(self) -> CommitCounts:
         if self.system is not CONFMAN or self._settings.no_metrics:
-            return None
+            return CommitCounts({})
         nodes = self.monitor.responding_nodes()
-        headers = self.system.headers(self.api_key)
-        commits = await highest_commit_count(nodes, self._clock, self._tls, self.system.metrics, headers)
-        return None if commits is None else max(0, commits - self.keys_seeded_ahead)
+        return await commit_counts(
+            nodes, self._clock, self._tls, self.system.metrics, self.system.headers(self.api_key)
+        )
+
+    def local_start(self, nodes: Collection[str]) -> float | None:
+        """Return when the youngest of these nodes started; None unless all are processes on this machine. Blocks."""
+        return youngest_local_start(nodes) if self.has_real_ports else None
 
     def use_settings(self, settings: Settings) -> None:
         """Take over the parameters that the user has changed for the next runs."""

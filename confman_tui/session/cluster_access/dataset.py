@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.key_by_key import KeyByKeyClient
-from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.leader_requests import ProgressCallback, StoppedError, unless_stopped
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, ResultsError
 from confman_tui.core.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, namespaces_of, workload_namespaces
@@ -281,7 +281,7 @@ class Dataset:
             self._keys_before_fill = ()
             await self.reset(self._program_exiting)
 
-    async def seed_workload_keys(self, workload: Workload, payload_bytes: int) -> KeySpace:
+    async def seed_workload_keys(self, workload: Workload, payload_bytes: int, *, is_quiet: bool = False) -> KeySpace:
         """Create a workload's own keys for one run; fewer after a stop. Raises UsageError if they would not fit."""
         await self.quota.check_seeding("seeding", workload.seeded_key_count, workload.mean_value_bytes(payload_bytes))
         listed = min(workload.list_size, workload.keys) if OperationKind.LIST in workload.mix else 0
@@ -294,18 +294,18 @@ class Dataset:
             )
         if workload.seeded_key_count:
             sizes = workload.size_weights(payload_bytes)
-            progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
+            progress = self._progress(Phase.SEEDING, is_quiet)
             self.permanent_space.add_seeded(workload.seeded_key_count, sizes)
             await seeding.seed_key_space(self._client, self._leader, keys, sizes, progress, self._stop)
         return keys
 
-    async def remove_workload_keys(self, stop: asyncio.Event | None = None) -> None:
+    async def remove_workload_keys(self, stop: asyncio.Event | None = None, *, is_quiet: bool = False) -> None:
         keys = self._key_space
         stop = stop or self._stop
         if keys is None:
             return
         await self._prepare_removal()
-        await self.remove_namespaces(keys.namespaces, stop)
+        await self.remove_namespaces(keys.namespaces, stop, is_quiet=is_quiet)
         canary = key_prefix(keys.token)
         await removal.remove_keys(self._client, self._leader, PROBE_NAMESPACE, lambda key: key.startswith(canary), stop)
         if not stop.is_set():
@@ -353,9 +353,14 @@ class Dataset:
         await self.remove_namespaces(namespaces, stop)
         await self.remove_workload_keys(stop)
 
-    async def remove_namespaces(self, namespaces: Sequence[str], stop: asyncio.Event) -> None:
-        progress = ProgressReporter(Phase.CLEANING, self._emit, self._clock)
+    async def remove_namespaces(
+        self, namespaces: Sequence[str], stop: asyncio.Event, *, is_quiet: bool = False
+    ) -> None:
+        progress = self._progress(Phase.CLEANING, is_quiet)
         await removal.remove_namespaces(self._client, self._leader, namespaces, progress, stop)
+
+    def _progress(self, phase: Phase, is_quiet: bool) -> ProgressCallback:
+        return (lambda done, total: None) if is_quiet else ProgressReporter(phase, self._emit, self._clock)
 
     async def _prepare_removal(self) -> None:
         await self.claim.require_not_taken()

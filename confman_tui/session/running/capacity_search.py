@@ -27,6 +27,7 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import run_scenario
 from confman_tui.session.running.seeding import count_commits_and_seed, reseed_if_payload_changed, reset_to_seeded
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
+from confman_tui.session.running.warming import warm_new_nodes
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -99,6 +100,7 @@ class _CapacitySearch:
         await preflight(session, trials, scheduled=False, heaviest=last)
         await count_commits_and_seed(session)
         await reseed_if_payload_changed(session, self._scenario.workload)
+        await warm_new_nodes(session)
         if not session.stopping():
             quota = session.cluster.dataset.quota
             space = await quota.fetch()

@@ -1,6 +1,6 @@
 """Runs a scenario on the open cluster, ``--repeat`` times. `run_scenario` takes each run through these steps:
 
-_prepare_run   wait for a leader, put the data in order, and announce the run
+_prepare_run   wait for a leader, warm new nodes, put the data in order, and announce the run
 _send_load     give its `RunPlan` to the engine, whose samples go to the `ScenarioRun`
 _finish_run    read the writes back, check the history, and build the result, which is then saved
 
@@ -42,7 +42,13 @@ from confman_tui.session.running.progress_check.monitor import ProgressMonitor, 
 from confman_tui.session.running.read_back.canaries import write_canaries
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys
 from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
-from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
+from confman_tui.session.running.warming import warm_new_nodes, warmth_for_run
+from confman_tui.session.running.warmup import (
+    after_separate_warmup,
+    reassess_after_warmup,
+    recount_keys_after_warmup,
+    with_warmup_keys_seeded,
+)
 from confman_tui.session.saving.run_identity import name_of_run
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
@@ -110,6 +116,7 @@ async def _prepare_run(
         return None
     if session.is_restart_unchecked:  # the cluster was restarted, and may have lost the seeded keys
         await seed_if_needed(session)
+    await warm_new_nodes(session)
     await _prepare_data(session, scenario, step, fresh=fresh)
     if leader is None or session.stopping():
         return None
@@ -188,6 +195,7 @@ async def new_run(
         await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     plan = await with_warmup_keys_seeded(session, plan)
     await cluster.generator_monitor.prepare_run()
+    warmth = await warmth_for_run(session, plan)
     entries_before = await cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin
     quota = cluster.dataset.quota
     space = await quota.fetch() if plan.write_share else QuotaSpace()
@@ -218,6 +226,7 @@ async def new_run(
         free_quota=space,
         search=None if step is None else step.search,
         may_overload=step is not None and step.may_overload,
+        warmth=warmth,
     )
 
 
@@ -303,11 +312,15 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     cluster.read_check.begin(run.plan.scenario)
     canaries = start_task(write_canaries(cluster, run, session.clock), name="canaries")
     recount = start_task(recount_keys_after_warmup(cluster, run), name="key count")
+    reassessment = start_task(reassess_after_warmup(cluster, run), name="warmth")
     try:
         yield
     finally:
         canaries.cancel()
         recount.cancel()
+        reassessment.cancel()
+        if run.outcome is not None:
+            cluster.warmth.note_load(run.outcome.ended - run.outcome.first_request_at(run.plan.warmup_s))
         session.set_run(None)
         cluster.incidents.snapshots = None
         cluster.incidents.errors_by_node = None

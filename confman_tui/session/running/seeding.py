@@ -51,8 +51,10 @@ async def seed(session: Session) -> None:
             f"tier {dataset.tier.name}, {SeedVolume(dataset.tier.key_count, dataset.default_value_bytes)}",
         )
     if await begin_writing(session):
+        await session.cluster.warmth.assess()  # before the seeding adds to the nodes' commits
         await dataset.seed()
         if not session.settings.read_only:
+            session.cluster.warmth.note_seeding(len(dataset.keys))
             session.cluster.keys_seeded_ahead += len(dataset.keys)
 
 

@@ -36,6 +36,7 @@ from confman_tui.session.running.seeding import (
     reseed_if_payload_changed,
     reset_to_seeded,
 )
+from confman_tui.session.running.warming import warm_new_nodes
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import SWEEP
@@ -189,6 +190,7 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     because costs grow with the key count. Finished steps are saved even after a ClusterError."""
     settings = session.settings
     check_volume(session, scenario_names=(scenario.name,))
+    await warm_new_nodes(session)
     kind, step_values = _series_kind_and_values(settings)
     step_s = step_duration_s(settings, settings.step_s) or 0.0
     tier = session.cluster.dataset.tier.name
@@ -282,6 +284,7 @@ async def run_sweep(session: Session) -> None:
     await count_commits_and_seed(session)
     workloads = [session.settings.scenario(name).workload for name in SWEEP_SCENARIOS]
     await reseed_if_payload_changed(session, *workloads)
+    await warm_new_nodes(session)
     if not session.stopping():
         try:
             await _run_sweep_steps(session)

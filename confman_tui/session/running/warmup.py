@@ -1,4 +1,4 @@
-"""Keeps a run's warm-up from changing how full the store is, because a fuller store is often slower."""
+"""A run's own warm-up (``--warmup``). It must not change how full the store is: a fuller store is often slower."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.measurement.plan import RunPlan
+from confman_tui.results.warmth import Warmth
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
 from confman_tui.session.running.locustfiles import with_locustfile_loaded
@@ -54,6 +55,7 @@ async def after_separate_warmup(session: Session, plan: RunPlan) -> RunPlan:
             session.engine.stop_run(within_s=STOP_ON_QUIT_WITHIN_S)
         outcome = await load
         has_written = has_written or outcome.writes_ok + outcome.writes_failed > 0
+        session.cluster.warmth.note_load(outcome.ended - outcome.started)
         if not outcome.requests:
             break
     if has_written and not session.stopping():
@@ -72,3 +74,11 @@ async def recount_keys_after_warmup(cluster: ClusterConnection, run: ScenarioRun
     if (node := cluster.monitor.view.write_endpoint) is not None:
         with contextlib.suppress(ConfmanTuiError):
             run.entries_before = await cluster.dataset.count_keys(node, workload)
+
+
+async def reassess_after_warmup(cluster: ClusterConnection, run: ScenarioRun) -> None:
+    """Look at cold nodes again at the end of the warm-up, whose writes may have made them warm."""
+    if run.plan.warmup_s and run.warmth is Warmth.COLD:
+        await asyncio.sleep(run.plan.warmup_s - _RECOUNT_LEAD_S)
+        if await cluster.warmth.assess() is Warmth.WARM:
+            run.warmth = Warmth.WARM

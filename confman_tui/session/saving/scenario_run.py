@@ -38,6 +38,7 @@ from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.incident_text import fault_text, rate_change_text, user_change_text
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.warmth import Warmth
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,
@@ -118,10 +119,12 @@ class ScenarioRun:
         free_quota: QuotaSpace | None = None,
         search: Settings | None = None,
         may_overload: bool = False,
+        warmth: Warmth = Warmth.UNKNOWN,
     ) -> None:
         """``entries_before`` is the cluster's key count and ``free_quota`` its free storage quota, both before the run.
         ``stem`` is given only for a step of a series. A trial has the settings of its capacity ``search``."""
         self.plan = plan
+        self.warmth = warmth
         self.settings = settings
         self.cluster = cluster
         self.clock = clock

@@ -44,6 +44,7 @@ _NOT_STORED = (
     "locustfile_scenarios",
     "locust_arguments",
     "payload_given",
+    "warmup_given",
     "host_given",
     "typed_flags",
     "wait_given",

@@ -95,12 +95,12 @@ class RunParameters:
     warmup_s: float = _option(
         "--warmup TIME",
         BENCH_OR_SWEEP | {CAPACITY},
-        "warm-up before each run, excluded from its results",
+        "warm-up before each run, excluded from its results; any value replaces the warm-up of Confman's new nodes",
         values.whole_seconds(3600.0, "0 to 1 h"),
         "0s",
         initial=0.0,
         saved=Saved("warm-up", "{:g} s", is_minor=True),
-        editable=Editable("seconds, not measured", "0"),
+        editable=Editable("seconds, not measured", "for new nodes"),
     )
     reads: ReadRouting = _option(
         "--reads WHERE",
@@ -191,6 +191,8 @@ class NextRuns(RunParameters):
     """Users, requests per second or bytes at each step of a series, ascending, at least two; empty: no such series."""
     payload_given: bool = False
     """Whether the user chose the payload, which then replaces a workload's own value sizes."""
+    warmup_given: bool = False
+    """Whether the user chose a warm-up, even of 0 s, which then replaces that of Confman's new nodes."""
 
     @property
     def stepped_parameters(self) -> list[Setting]:
@@ -207,13 +209,14 @@ class NextRuns(RunParameters):
         """Return an editable parameter as the user would type it; empty if it is not set."""
         assert parameter.editable is not None
         steps = getattr(self, parameter.steps_field) if parameter.steps_field else ()
-        value = getattr(self, parameter.field) if self.payload_given or parameter.name != "payload" else None
+        is_unset = {"payload": not self.payload_given, "warmup": not (self.warmup_given or self.warmup_s)}
+        value = None if is_unset.get(parameter.name) else getattr(self, parameter.field)
         return ", ".join(parameter.editable.format(one) for one in steps or [value] if one is not None)
 
     def edited_values(self) -> dict[str, Any]:
         """Return the values that the dashboard's form sets, by field name."""
         steps = (parameter.steps_field for parameter in EDITABLE_PARAMETERS)
-        names = (*(one.field for one in EDITABLE_PARAMETERS), *filter(None, steps), "payload_given")
+        names = (*(one.field for one in EDITABLE_PARAMETERS), *filter(None, steps), "payload_given", "warmup_given")
         return {name: getattr(self, name) for name in names}
 
 

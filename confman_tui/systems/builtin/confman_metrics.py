@@ -7,6 +7,9 @@ from typing import Final
 PATH: Final = "/metrics"
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 
+DEMO_TARGET_INFO: Final = 'target_info{service_name="confman-tui demo"}'
+"""The series by which the demo's nodes name themselves."""
+
 TO_CANDIDATE: Final = "transitions_to_candidate_count_total"
 TO_LEADER: Final = "transitions_to_leader_count_total"
 TO_FOLLOWER: Final = "transitions_to_follower_count_total"

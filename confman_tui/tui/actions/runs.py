@@ -58,6 +58,9 @@ class RunActions(BaseApp):
         self.session.skip_checks()
         self.draw()
 
+    def action_skip_warming(self) -> None:
+        self.session.skip_warming()
+
     def action_rate_up(self) -> None:
         self._change_load(RATE_STEP)
 

@@ -133,6 +133,8 @@ def _why_control_unavailable(action: str, state: UiState) -> str | None:
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
             return "It is already stopping, and waits for requests in flight."
+        case "skip_warming" if state.phase is not Phase.WARMING or state.is_replay or state.is_step_of_runner:
+            return "There is no warm-up of new nodes to skip."
         case "experiment" | "hunt" if state.running_scenario is not None:
             what = "A hunt" if action == "hunt" else "An experiment"
             return f"{what} needs the machine to itself; {shown_key('stop', state.keymap)} first stops the run."

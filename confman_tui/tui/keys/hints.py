@@ -32,7 +32,15 @@ _RANKS_WITH_FOCUS = {
     Pane.EVENTS: {"maximise": 1, "search": 1, "filter": 2, "copy": 4, "election": 5},
 }
 """The actions that the key bar offers while a pane has the focus, with their ranks. All others still work."""
-_RANKS_WITH_ANY_FOCUS = {"stop": 0, "revive": 1, "replay.pause": 1, "palette": 8, "help": 2, "quit": 3}
+_RANKS_WITH_ANY_FOCUS = {
+    "stop": 0,
+    "skip_warming": 1,
+    "revive": 1,
+    "replay.pause": 1,
+    "palette": 8,
+    "help": 2,
+    "quit": 3,
+}
 _ACTIONS_OF_THE_MENU = ("suite", "drill", "capacity", "workload")
 _ARROWS = {
     Pane.NODES: ("← →", "node", "right"),

@@ -28,7 +28,7 @@ _PLACES = (
     (BarSide.RIGHT, "quit", "quit"),
 )
 """(side, action, label), from left to right."""
-_RANKS = {"stop": -2, "revive": -2, "help": -1, "quit": -1}
+_RANKS = {"stop": -2, "skip_warming": -2, "revive": -2, "help": -1, "quit": -1}
 """The ranks that differ from those in a key bar without fixed places. The lowest go last."""
 _RANKS_WITHOUT_FOCUS = {"suite": 0, "overrides": 0, "kill": 0, "leftovers": 1}
 _TAB_RANK = 3

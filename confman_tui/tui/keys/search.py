@@ -11,6 +11,7 @@ SYNONYMS = {
     "workload": "preset ycsb custom file mix scenario",
     "suite": "benchmark bench everything defaults start test scenarios",
     "stop": "cancel abort halt end interrupt",
+    "skip_warming": "warmup warming cold",
     "rate_down": "slower decrease less fewer remove reduce throttle rps qps",
     "rate_up": "faster increase more add rps qps",
     "tier": "dataset data size seed small large",

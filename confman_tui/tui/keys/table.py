@@ -95,6 +95,7 @@ ACTIONS: tuple[Action, ...] = (
     _load("workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", rank=13),
     _load("suite", "a", "all", "Run the default scenarios in turn, from the seeded data", rank=2),
     Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", rank=0),
+    _load("skip_warming", "S", "skip warm-up", "Skip the warm-up of new nodes, and measure at once", rank=0),
     _load("rate_down", "less_than_sign", "rate", "Lower the run's users, or its fixed rate, by 10 %", rank=1),
     _load("rate_up", "greater_than_sign", "rate", "Raise the run's users, or its fixed rate, by 10 %", rank=2),
     _load("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", rank=12),

@@ -38,8 +38,8 @@ from confman_tui.tui.state.steps import Steps
 
 BUSY_PHASES = frozenset(
     {
-        *(Phase.GATHERING, Phase.SEEDING, Phase.WAITING, Phase.RUNNING, Phase.STOPPING),
-        *(Phase.DRILL, Phase.VERIFYING, Phase.CLEANING),
+        *(Phase.GATHERING, Phase.SEEDING, Phase.WARMING, Phase.WAITING, Phase.RUNNING),
+        *(Phase.STOPPING, Phase.DRILL, Phase.VERIFYING, Phase.CLEANING),
     }
 )
 """Phases in which quitting by accident would lose something."""
@@ -246,6 +246,8 @@ class UiState:
     @property
     def loads_in_process(self) -> bool:
         """Whether a thread of this process, rather than workers, generates load now."""
+        if self.phase is Phase.WARMING:
+            return True
         workers = self.sample is not None and bool(self.sample.worker_cpu)
         return self.running_scenario is not None and self.phase in (Phase.RUNNING, Phase.DRILL) and not workers
 

@@ -43,7 +43,12 @@ class WindowFitter:
             self._window.current_run = replace(self._window.current_run, name=state.running_name)
         elif isinstance(event, SampleRecorded):
             self._count_from_first_request(event.sample.start)
-        elif isinstance(event, PhaseChanged) and event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.SEEDING):
+        elif isinstance(event, PhaseChanged) and event.phase in (
+            Phase.IDLE,
+            Phase.OFFLINE,
+            Phase.SEEDING,
+            Phase.WARMING,
+        ):
             self._window.current_run = None
         match event:
             case ScenarioStarted() if self._window.shows_selection:

@@ -133,6 +133,8 @@ class History:
                 self._update_earliest_time(fact.at)
             case events.SampleRecorded(scenario, sample):
                 self._record_sample(scenario, sample)
+            case events.WarmingSampled(sample):
+                self._record_warming(sample)
             case events.WritesAcknowledged(counts):
                 for start, count in counts:
                     self._acks.add(start, count)
@@ -164,6 +166,16 @@ class History:
         self.inside_nodes.add_requests(sample, self.nodes)
         if self.load_reported_until is not None:
             self.load_reported_until = sample.end
+
+    def _record_warming(self, sample: SecondSample) -> None:
+        """Add a second in which new nodes were warmed. It extends the span of the second before it."""
+        self._samples.add(SecondsBucket.from_sample(sample, WARMUP))
+        self.inside_nodes.add_requests(sample, self.nodes)
+        self.load_reported_until = sample.end
+        start = sample.start
+        if self._scenarios and (self._scenarios[-1].name, self._scenarios[-1].end) == (WARMUP, start):
+            start = self._scenarios.pop().start
+        self._scenarios.append(ScenarioSpan(WARMUP, start, sample.end))
 
     def _record_inside_nodes(self, event: events.NodesSampled | events.CpuUseSampled | events.UnsavedLinesRead) -> None:
         match event:

@@ -58,6 +58,7 @@ _PHASE_LABELS = {
     Phase.GATHERING: "waiting for workers",
     Phase.OFFLINE: "no cluster",
     Phase.SEEDING: "seeding",
+    Phase.WARMING: "warming new nodes",
     Phase.IDLE: "idle",
     Phase.WAITING: "waiting for a leader",
     Phase.RUNNING: "running",
@@ -69,6 +70,7 @@ _PHASE_LABELS = {
 }
 _PROGRESS_UNITS = {
     Phase.SEEDING: "keys",
+    Phase.WARMING: "requests",
     Phase.VERIFYING: "keys",
     Phase.GATHERING: "workers",
     Phase.FINDING: "s",

@@ -63,7 +63,7 @@ def test_the_three_kinds_of_spec_and_their_warmups(tmp_path):
     write_manual_files(tmp_path)
     sources = (confman_build(tmp_path)[0], write_program(tmp_path / "etcd-new", ""), tmp_path / "consul.toml")
     found = [(spec.system, spec.warmup_s) for spec in (load_launch(str(source)) for source in sources)]
-    assert found == [("confman", 60.0), ("etcd", 2.0), ("consul", 5.0)]
+    assert found == [("confman", None), ("etcd", 2.0), ("consul", None)]
     store = load_launch(str(tmp_path / "store.toml"))
     assert (store.system, store.warmup_s) == (str(tmp_path / "store.py"), 2.0)
 

@@ -211,7 +211,8 @@ class _Run:
             at = simulated_now()
             self._standstills.note_running(at)
             self._recorder.mark_reads(at)
-            self._history.settle()
+            if self._history is not None:
+                self._history.settle()
             if oldest_s(self._context.in_flight, at) > self._totals.stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")
 
@@ -255,7 +256,8 @@ class _Run:
         late_us = None if due is None else int(context.schedule.record_start(due, started) * 1e6)
         context.in_flight[user.number] = started
         context.stalls.on_request_sent(user.number, started)
-        if is_write:
+        is_recorded = is_write and self._history is not None
+        if is_recorded:
             prepared.started = started
             self._history.started(started)
         failure = RequestFailure(Cause.OTHER, "cut off at the end of the run")
@@ -270,7 +272,7 @@ class _Run:
                 failure.node = user.node
                 context.stalls.on_failure(user.number, ended, failure.cause)
                 context.report_trouble(ended, f"a request failed: {failure}")
-            if is_write:
+            if is_recorded:
                 self._history.ended(prepared.as_operation(ended, user.node, failure, due, user.number))
             if context.value_check is not None:
                 context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
