@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import replace
 
 import msgspec
 
@@ -12,6 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables.comparison_notes import sides_title
+from confman_tui.results.comparison.failed_baselines import noting_failed, why_failed
 from confman_tui.results.comparison.model import ComparisonNote, NotComparableError, NoteRank, RunComparison
 from confman_tui.results.formatting import one_line
 from confman_tui.results.suites import Suite, suites_among
@@ -43,8 +43,9 @@ def compare_with_previous_suite(store: RunStore, suite_id: str) -> ComparedSuite
 def compare_with_earlier(
     store: RunStore, suites: Sequence[Suite], suite_id: str, *, anyway: bool = False
 ) -> ComparedSuites:
-    """Compare one of the suites with the latest earlier one that has a comparable scenario in common with it. Raises
-    `NoComparableRunError`, which says what rules out the latest."""
+    """Compare one of the suites with the latest earlier one that has a comparable scenario in common with it. A suite
+    that failed is taken only if there is no other. Raises `NoComparableRunError`, which says what rules out the
+    latest."""
     own, earlier = suite_and_candidates(store, suites, suite_id)
     obstacles = []
     for other in earlier:
@@ -54,7 +55,7 @@ def compare_with_earlier(
             obstacles.append(error)
         else:
             between = [suite for suite in suites if other.started < suite.started < own.started]
-            return _with_note_on_skipped(compared, [suite for suite in between if _is_like(suite, own)])
+            return _with_notes_on_skipped(compared, [suite for suite in between if _is_like(suite, own)])
     if not obstacles:
         raise NoComparableRunError("Nothing to compare with: no earlier suite is saved. Run it again after a change.")
     raise NoComparableRunError(f"No earlier suite is comparable. {obstacle_text(obstacles[0])}.")
@@ -64,17 +65,22 @@ def _is_like(suite: Suite, own: Suite) -> bool:
     return _is_of_same_cluster(suite, own) and not suite.last_repeats.keys().isdisjoint(own.last_repeats)
 
 
-def _with_note_on_skipped(compared: ComparedSuites, skipped: Sequence[Suite]) -> ComparedSuites:
-    if not skipped:
-        return compared
-    names = one_line(", ".join(suite.listed_as.label or suite.id for suite in skipped), 120)
-    text = f"skipped, for lack of a comparable scenario: {names}"
-    note = ComparisonNote(text, text, NoteRank.SKIPPED_SUITE)
-    comparisons = tuple(
-        replace(comparison, notes=(text, *comparison.notes), ranked_notes=(note, *comparison.ranked_notes))
-        for comparison in compared.comparisons
-    )
+def _with_notes_on_skipped(compared: ComparedSuites, skipped: Sequence[Suite]) -> ComparedSuites:
+    failed = [suite for suite in skipped if why_failed(suite.runs)]
+    unlike = [suite for suite in skipped if suite not in failed]
+    comparisons = compared.comparisons
+    if unlike:
+        text = f"skipped, for lack of a comparable scenario: {one_line(', '.join(map(_name_of, unlike)), 120)}"
+        note = ComparisonNote(text, text, NoteRank.SKIPPED_SUITE)
+        comparisons = tuple(comparison.with_first_note(note) for comparison in comparisons)
+    if failed:
+        names = [_name_of(suite) for suite in failed]
+        comparisons = tuple(noting_failed(comparison, names, why_failed(failed[0].runs)) for comparison in comparisons)
     return msgspec.structs.replace(compared, comparisons=comparisons)
+
+
+def _name_of(suite: Suite) -> str:
+    return suite.listed_as.label or suite.id
 
 
 def overview_of_last_suite(store: RunStore, run_ids: Collection[str]) -> ResultPage | None:
@@ -99,10 +105,11 @@ def _has_any_of(suite: Suite, run_ids: Collection[str]) -> bool:
 
 
 def suite_and_candidates(store: RunStore, suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:
-    """Return the suite, and the earlier ones in the order in which they are tried: those of its cluster first, and of
-    those the ones that ran any of its scenarios to the end."""
+    """Return the suite, and the earlier ones in the order in which they are tried: those of its cluster first, of
+    those the ones that ran any of its scenarios to the end, and of those the ones that did not fail."""
     own = next(suite for suite in suites if suite.id == suite_id)
     earlier = [suite for suite in suites if suite.started < own.started]
+    earlier.sort(key=lambda suite: bool(why_failed(suite.runs)))
     earlier.sort(key=lambda suite: (not _is_of_same_cluster(suite, own), not _finished_any_of(suite, own)))
     return own, earlier[:MAX_SUITES_TRIED]
 

@@ -353,6 +353,8 @@ class ResultPage:
     """The few words that the footer of a brief page has in their place."""
     footer: tuple[str, ...] = ()
     """Short phrases for the last line, such as where the files are."""
+    leads_with_one_table: bool = False
+    """Whether Markdown folds all sections but the rows of the first, as for a comparison in a pull request."""
 
     id: str = ""
     """This and the following fields are set for a saved run."""

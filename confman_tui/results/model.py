@@ -171,6 +171,8 @@ class Comparison:
     """Which of the two runs had clearly more failed requests. The changes then have no known noise."""
     answer: str = ""
     """The first line of ``compare``, if that finds a large change."""
+    skipped_failed: bool = False
+    """Whether a later run than the previous one was passed over, because it or its suite had failed."""
 
 
 class Unit(StrEnum):

@@ -29,13 +29,13 @@ def compared(step, slower, old_nodes_started=None, **changes):
     return replace(compare_results(old, new), step=step)
 
 
-def test_cold_nodes_widen_one_side_of_the_band_and_are_named_only_in_the_details():
+def test_cold_nodes_widen_one_side_of_the_band_and_are_named_once():
     comparison = compared("", 1 / 3, old_nodes_started=START - 5)
     (bar,) = overview_bars([comparison]).bars
-    assert (bar.band, bar.tone, bar.mark) == ((1 / 2.5, 5.0), "plain", "")
-    assert bar.band_texts == ("2.5× for single runs", "5× for cold nodes on the old side")
-    assert "cold" not in comparison_text([comparison, comparison])
-    assert unwrapped(render_text([details_page([comparison, comparison])])).count("5× for cold nodes") == 1
+    assert (bar.band, bar.tone, bar.mark) == ((1 / 2.5, 10.0), "plain", "")
+    assert bar.band_texts == ("2.5× for single runs", "10× for cold nodes on the old side")
+    assert comparison_text([comparison, comparison]).count("cold") == comparison_text([comparison]).count("cold") == 1
+    assert unwrapped(render_text([details_page([comparison, comparison])])).count("10× for cold nodes") == 1
 
 
 def test_a_left_out_row_keeps_its_bar_and_leads_if_it_looks_much_worse():
@@ -93,8 +93,8 @@ def test_a_percentile_line_ends_where_its_requests_do():
 @pytest.mark.parametrize(
     ("old_keys", "old_nodes_started", "widening"),
     [
-        (1001, START - 5, "5× for cold nodes on the old side"),
-        (1200, START - 5, "6× for cold nodes and more keys on the old side"),
+        (1001, START - 5, "10× for cold nodes on the old side"),
+        (1200, START - 5, "12× for cold nodes and more keys on the old side"),
         (1040, None, "2.6× for more keys on the old side"),
     ],
 )
@@ -105,5 +105,5 @@ def test_more_keys_are_named_only_if_they_widen_the_band_noticeably(old_keys, ol
     new = manifest("2027-new", cluster=ClusterInfo()), replace(result_of_seed(2), entries_before=1000)
     (bar,) = overview_bars([compare_results(old, new)]).bars
     assert bar.band_texts == ("2.5× for single runs", widening)
-    without_keys = 2.5 if old_nodes_started is None else 5.0
+    without_keys = 2.5 if old_nodes_started is None else 10.0
     assert bar.band == pytest.approx((1 / 2.5, without_keys * old_keys / 1000))

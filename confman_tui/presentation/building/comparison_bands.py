@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from confman_tui.core.text.numbers import name_list
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import factor_text
+from confman_tui.results.comparison.answer import band_edge_text, factor_text
 from confman_tui.results.comparison.model import Handicap, MetricComparison, NoiseBand, OldOrNew, RunComparison
 from confman_tui.results.comparison.row_change import RowChange, usual_changes
 
@@ -69,7 +69,7 @@ def sensitivity_text(comparisons: Sequence[RunComparison]) -> str:
         elif low > 0 and high < inf:
             tested_edges.append(max(1 / low, high, 1 + change.row.metric.min_change))
     if edges:
-        size = " to ".join(dict.fromkeys((factor_text(min(edges)), factor_text(max(edges + tested_edges)))))
+        size = " to ".join(dict.fromkeys((band_edge_text(min(edges)), band_edge_text(max(edges + tested_edges)))))
     elif tested_edges:
         size = f"about {ceil((max(tested_edges) - 1) * 100):,} %"
     else:
@@ -97,9 +97,11 @@ def widening_handicaps(changes: Sequence[RowChange]) -> set[Handicap]:
 
 
 def _widths_texts(band: NoiseBand) -> list[str]:
-    """Return texts such as ``2.5× for single runs`` and ``5× for cold nodes on the old side``."""
+    """Return texts such as ``2.5× for single runs`` and ``10× for cold nodes on the old side``."""
     kind_of_runs = "repeats" if band.is_of_repeats else "single runs"
-    texts = [f"{factor_text(band.base)} for {kind_of_runs}"]
+    if band.is_of_warm_writes:
+        kind_of_runs = "writes on warm nodes"
+    texts = [f"{band_edge_text(band.base)} for {kind_of_runs}"]
     sides_by_text: dict[str, list[OldOrNew]] = {}
     for side, factor, handicaps in _widened_sides(band):
         causes = name_list([_HANDICAP_TEXTS[handicap] for handicap in handicaps])

@@ -23,7 +23,7 @@ from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, Res
 from confman_tui.presentation.tables import comparison_notes
 from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import factor_text, overall_answer
+from confman_tui.results.comparison.answer import band_edge_text, overall_answer
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.metrics import CLIENT_STALL
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, UncomparedRows
@@ -75,14 +75,16 @@ def comparison_page(
     sections.append(Section(_only_notes(legend), place="wide"))
     head = _answer_headline(comparisons, problems)
     intro = intro_lines(comparisons)
-    return ResultPage(_comparison_title(comparisons), head, intro=intro, warnings=warnings, sections=tuple(sections))
+    title = _comparison_title(comparisons)
+    return ResultPage(title, head, intro=intro, warnings=warnings, sections=tuple(sections), leads_with_one_table=True)
 
 
 def intro_lines(comparisons: Sequence[RunComparison], experiment_key: str = "") -> tuple[str, ...]:
-    """Return what follows the answer: what differed and, without a verdict, how large a change the runs could show.
-    ``experiment_key`` is the key that starts ``ab``, where there is one."""
+    """Return what follows the answer: what differed, the leading notes and, without a verdict, how large a change the
+    runs could show. ``experiment_key`` is the key that starts ``ab``, where there is one."""
     lines = [comparison_notes.differences_text(comparisons)]
     sensitivity = "" if _has_verdict(comparisons) else sensitivity_text(comparisons)
+    lines += comparison_notes.leading_notes(comparisons)
     if sensitivity:
         action = f"press {experiment_key}" if experiment_key else f"run `{PROGRAM} ab`"
         lines += [sensitivity, f"{action} to measure smaller ones"]
@@ -246,7 +248,7 @@ def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wit
 def _verdict_cell(row: MetricComparison, comparison: RunComparison) -> str:
     """Return the row's verdict or, for a change inside the noise band, the factor that a verdict would need."""
     if row.ratio and not row.ratio.is_large:
-        return f"within the noise of {factor_text(row.ratio.needed)}"
+        return f"within the noise of {band_edge_text(row.ratio.needed)}"
     # if all rows are undecided for the same reason, the line above the table gives it
     return "" if words.is_undecided(comparison) else str(row.verdict)
 

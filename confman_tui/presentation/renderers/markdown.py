@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from confman_tui import __version__
 from confman_tui.presentation.first_line import SEPARATOR, first_line
@@ -54,8 +55,9 @@ def render_markdown(pages: Sequence[ResultPage]) -> str:
     return f"{whole_lines}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
 
 
-def render_verdict_and_table(badge: Badge, table: Table) -> str:
-    return _joined([_verdict(badge.text, badge.tone), _section(Section(table), len(table.rows))]) + "\n"
+def render_verdict_and_table(badge: Badge, table: Table, intro: Sequence[str] = ()) -> str:
+    verdict = _verdict(badge.text, badge.tone)
+    return _joined([verdict, *map(_escape_sentence, intro), _section(Section(table), len(table.rows))]) + "\n"
 
 
 def _verdict(text: str, tone: Tone) -> str:
@@ -74,6 +76,8 @@ def _is_in_summary(section: Section) -> bool:
 
 def _summary(whole: ResultPage, max_rows: int) -> str:
     """Render what is not folded: the verdict, the numbers, a line for each warning, and the main notes."""
+    if whole.leads_with_one_table:
+        return _summary_with_one_table(whole, max_rows)
     page = whole.folded()
     head = page.head
     fitted = first_line(head.above_tiles(), MAX_FIRST_LINE_WIDTH - 1)  # an emoji is a column wider than a glyph
@@ -99,8 +103,40 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
     return _joined(blocks)
 
 
+def _summary_with_one_table(page: ResultPage, max_rows: int) -> str:
+    """Render the whole verdict, the intro, the rows of the first section, and the warnings."""
+    badge = page.head.badge
+    rows = Section(replace(page.sections[0].table, notes=()))
+    blocks = [f"## {_verdict(badge.text, badge.tone)}", *map(_escape_sentence, page.intro)]
+    return _joined([*blocks, _section(rows, max_rows), _remarks(page.warnings, max_rows)])
+
+
+def _details_below_one_table(page: ResultPage, max_rows: int) -> str:
+    blocks = [SEPARATOR.join(escape_markdown(words) for words in (page.title, *page.about) if words)]
+    blocks += [_compact_section(section, max_rows) for section in page.sections[1:]]
+    return _folded(blocks)
+
+
+def _compact_section(section: Section, max_rows: int) -> str:
+    """Render the table, and below it one list with the lead and the notes."""
+    table = section.table
+    items = _items([*section.lead, *table.notes], max_rows)
+    if not (items or table.rows):
+        return ""
+    rows = replace(table, title="", notes=())
+    title = f"### {escape_markdown(table.title)}" if table.title else ""
+    return _joined([title, _section(Section(rows), max_rows), "\n".join(items)])
+
+
+def _folded(blocks: Iterable[str]) -> str:
+    details = _joined(blocks)
+    return f"<details><summary>Details</summary>\n\n{details}\n\n</details>" if details else ""
+
+
 def _folded_details(page: ResultPage, max_rows: int) -> str:
     """Render what the summary has left out: the proofs of its remarks, the other remarks, and the other tables."""
+    if page.leads_with_one_table:
+        return _details_below_one_table(page, max_rows)
     with_proof = [remark for remark in (*page.warnings, *page.main_notes) if remark.has_folded_proof]
     main_left_out = [section for section in page.main_sections if section.folded_as or section.below_tiles is NO_TABLE]
     further = [section for section in page.further_sections if not _is_in_summary(section)]
@@ -109,8 +145,7 @@ def _folded_details(page: ResultPage, max_rows: int) -> str:
     blocks += [_section(section, max_rows) for section in (page.events, *main_left_out, *further)]
     if page.caveats:
         blocks.append("\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]))
-    details = _joined(blocks)
-    return f"<details><summary>Details</summary>\n\n{details}\n\n</details>" if details else ""
+    return _folded(blocks)
 
 
 def _repeat_block(title: str, commands: Sequence[str]) -> str:

@@ -12,8 +12,18 @@ from collections.abc import Collection, Iterator, Sequence
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
-from confman_tui.results.comparison.model import ComparisonNote, NoteRank, OldOrNew, RunComparison, Side
-from confman_tui.results.comparison.notes import POINTER_TO_AB
+from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
+from confman_tui.results.comparison.model import (
+    LEADING_RANKS,
+    ComparisonNote,
+    Handicap,
+    MetricComparison,
+    NoteRank,
+    OldOrNew,
+    RunComparison,
+    Side,
+)
+from confman_tui.results.comparison.notes import POINTER_TO_AB, cold_band_text
 from confman_tui.results.formatting import one_line
 
 MAX_BRIEF_NOTES = 3
@@ -23,13 +33,34 @@ _TIME_FORMAT = "%m-%d %H:%M"
 
 def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] = ()) -> list[str]:
     """Return each note once, with where it applies and without run IDs; the most important first. ``omitted`` are the
-    brief forms of the notes to leave out, because the overview's bar chart of the changes already shows them."""
+    brief forms of the notes to leave out, because the overview's bar chart of the changes already shows them. The
+    `leading_notes` are not among them."""
     rank_by_text = {changed_timings_text(comparisons): NoteRank.NODE_TIMINGS}
     for note in _notes_of(comparisons):
         rank_by_text[note.brief] = min(note.rank, rank_by_text.get(note.brief, note.rank))
-    texts = [text for text in rank_by_text if text and text not in omitted]
+    texts = [text for text, rank in rank_by_text.items() if text and text not in omitted and rank not in LEADING_RANKS]
     texts.sort(key=lambda text: rank_by_text[text])
     return [_with_places(text, comparisons) for text in texts]
+
+
+def leading_notes(comparisons: Sequence[RunComparison]) -> list[str]:
+    """Return the notes without which the answer would mislead: that a baseline was passed over, or a side was cold."""
+    notes = list(_notes_of(comparisons))
+    texts = list(dict.fromkeys(note.brief for note in notes if note.rank is NoteRank.FAILED_BASELINE))
+    cold = [note for note in notes if note.rank is NoteRank.COLD_SIDE]
+    if cold:
+        text = _with_places(cold[0].brief, comparisons)
+        # a significance test has no band
+        is_band_wider = any(_has_band_of_cold_nodes(row) for comparison in comparisons for row in comparison.metrics)
+        sides = {note.side for note in cold if note.side}
+        texts.append(f"{text}, {cold_band_text(sides)}" if is_band_wider else text)
+    return texts
+
+
+def _has_band_of_cold_nodes(row: MetricComparison) -> bool:
+    if row.band is None or row.metric.name not in SPEED_METRIC_NAMES:
+        return False
+    return Handicap.NEW_NODES in (*row.band.old_handicaps, *row.band.new_handicaps)
 
 
 def flaw_notes(comparisons: Sequence[RunComparison]) -> list[str]:

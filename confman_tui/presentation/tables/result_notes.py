@@ -17,7 +17,7 @@ from confman_tui.measurement.failure_rows import texts_of_cause
 from confman_tui.measurement.outcome import NodeOutcome
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
-from confman_tui.results.comparison.notes import POINTER_TO_AB
+from confman_tui.results.comparison.notes import POINTER_TO_AB, cold_band_text
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, Comparison, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
@@ -280,15 +280,23 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     if short:
         checked = [change_text(change) for change in changes if change.noise is not None]
         answer = comparison.answer or next(iter(checked), "")
-        return f"against the saved run: {answer}" if answer else ""
+        return f"against the saved run: {'; '.join([answer, *_baseline_clauses(comparison)])}" if answer else ""
 
     clauses = [change_text(change) for change in changes]
-    if comparison.new_nodes is not None:
-        clauses.append(f"{_RUN_OF_SIDE[comparison.new_nodes]}'s nodes may have been cold")
+    clauses += _baseline_clauses(comparison)
     clauses.append(comparison.answer or _why_no_verdict_text(result, comparison))
     when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
     earlier = f"{when} ({counted(comparison.runs_before, 'run')}, {comparison.entries_before:,} keys at start)"
     return f"{result.name} against the saved run of {earlier}: {'; '.join(filter(None, clauses))}"
+
+
+def _baseline_clauses(comparison: Comparison) -> list[str]:
+    clauses = []
+    if comparison.skipped_failed:
+        clauses.append("skipped a later run, which failed")
+    if side := comparison.new_nodes:
+        clauses.append(f"{_RUN_OF_SIDE[side]}'s nodes may have been cold, {cold_band_text([side])}")
+    return clauses
 
 
 def _why_no_verdict_text(result: ScenarioResult, comparison: Comparison) -> str:

@@ -21,6 +21,7 @@ from typing import NamedTuple
 
 from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import text as words
+from confman_tui.results.comparison.conditions import WARM_WRITES_FACTOR
 from confman_tui.results.comparison.metrics import THROUGHPUT
 from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, RunComparison, SpeedRatio
 from confman_tui.results.comparison.row_change import RowChange, much_worse_changes, row_change, shown_changes
@@ -203,6 +204,11 @@ def exact_factor_text(factor: float, ratio: SpeedRatio | None) -> str:
 
 def factor_text(factor: float) -> str:
     return f"{factor:,.0f}×" if factor >= 10 else f"{round(factor, 1):g}×"
+
+
+def band_edge_text(factor: float) -> str:
+    """Format the edge of a noise band. That of warm writes would be rounded to a factor that it is not."""
+    return f"{factor:g}×" if factor == WARM_WRITES_FACTOR else factor_text(factor)
 
 
 class _TimingChange(NamedTuple):

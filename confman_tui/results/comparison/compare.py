@@ -31,7 +31,6 @@ from confman_tui.results.comparison.metrics import (
 from confman_tui.results.comparison.model import (
     REPEAT_WITH_SAME_SETTINGS,
     ComparisonNote,
-    Handicap,
     MetricComparison,
     NotComparableError,
     NoteRank,
@@ -40,10 +39,16 @@ from confman_tui.results.comparison.model import (
     Side,
 )
 from confman_tui.results.comparison.new_nodes import cold_sides
-from confman_tui.results.comparison.notes import notes_on_sides, omitted_percentiles_text, too_few_samples_text
+from confman_tui.results.comparison.notes import (
+    notes_on_cold_sides,
+    notes_on_sides,
+    omitted_percentiles_text,
+    too_few_samples_text,
+)
 from confman_tui.results.comparison.pooling import PooledSamples, pool_result, pool_runs, summarize_side
 from confman_tui.results.comparison.pooling import SavedRun as SavedRun
 from confman_tui.results.comparison.samples import compare_samples, independent_samples
+from confman_tui.results.comparison.warm_sides import are_known_warm
 from confman_tui.results.comparison.withheld import without_unproven_verdicts
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
@@ -115,9 +120,7 @@ def _compare_pooled(
     old = summarize_side(before, len(old_samples))
     new = summarize_side(after, len(new_samples))
     why_cold = cold_sides(old.manifests, new.manifests, saved)
-    for side, text in why_cold.items():
-        brief = "the nodes may have been cold"
-        notes.append(ComparisonNote(text, brief, NoteRank.HANDICAP, side, Handicap.NEW_NODES))
+    notes += notes_on_cold_sides(why_cold)
     notes += notes_on_sides(old, new)
 
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
@@ -134,6 +137,7 @@ def _compare_pooled(
         cold_sides=why_cold,
         with_more_keys=None if anyway else _side_with_more_keys(old, new),
         are_comparable=not (anyway and _obstacles(before, after)),
+        are_warm=are_known_warm([*old.manifests, *new.manifests], saved),
     )
     rows = _without_explained_verdicts(rows, before, after)
     notes = _without_overruled_notes(notes, rows)

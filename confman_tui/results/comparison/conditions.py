@@ -21,6 +21,10 @@ from confman_tui.results.seconds_bucket import SecondsBucket
 
 LARGE_FACTOR = 2.5
 """Single runs of an unchanged cluster differ by less, in throughput and p50."""
+WARM_WRITES_FACTOR = 1.75
+"""Replaces `LARGE_FACTOR` for runs that only write, on warm Confman nodes. Those differed by at most 1.3."""
+COLD_FACTOR = 10.0
+"""How much slower a side on cold nodes may be without any change. Confman's were up to 6.7 times slower."""
 MIN_SUCCESSES = 50
 _BUSIER_BY_SHARE = 0.15
 _CLIENT_CAUSES = NOT_THE_CLUSTERS_CAUSES | LOCAL_CAUSES

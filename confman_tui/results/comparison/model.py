@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import IntEnum, StrEnum, auto
 from math import inf
 from typing import Literal
@@ -82,6 +82,8 @@ class NoiseBand(msgspec.Struct, frozen=True):
     """What has widened ``faster``."""
     is_of_repeats: bool = False
     """Whether ``base`` is that of repeats whose ranges are apart."""
+    is_of_warm_writes: bool = False
+    """Whether ``base`` is that of single runs that only write, on warm Confman nodes."""
 
 
 class SpeedRatio(msgspec.Struct, frozen=True):
@@ -99,8 +101,10 @@ class SpeedRatio(msgspec.Struct, frozen=True):
 
 
 class NoteRank(IntEnum):
-    """The order in which notes get one of the overview's few places."""
+    """The order in which notes get one of the overview's few places. The `LEADING_RANKS` need none."""
 
+    FAILED_BASELINE = auto()
+    COLD_SIDE = auto()
     SKIPPED_SUITE = auto()
     NODE_TIMINGS = auto()
     HANDICAP = auto()
@@ -108,6 +112,10 @@ class NoteRank(IntEnum):
     PACE = auto()
     KEYS = auto()
     MINOR = auto()
+
+
+LEADING_RANKS = (NoteRank.FAILED_BASELINE, NoteRank.COLD_SIDE)
+"""These notes follow the answer at once, in every form of the comparison."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -308,6 +316,9 @@ class RunComparison:
     @property
     def title(self) -> str:
         return f"{self.name} {self.step}".rstrip()
+
+    def with_first_note(self, note: ComparisonNote) -> RunComparison:
+        return replace(self, notes=(note.text, *self.notes), ranked_notes=(note, *self.ranked_notes))
 
     def is_capped(self, row: MetricComparison) -> bool:
         """Return whether the row is a throughput that the load itself has set, which hides a change."""

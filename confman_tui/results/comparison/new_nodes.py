@@ -1,9 +1,10 @@
 """Finds out whether only one side of a comparison was measured on cold nodes.
 
-Confman's nodes are several times slower while .NET compiles, which it does under load: idle time helps little. So they
-count as warm after a minute of load, which we add up from the saved runs on the same nodes. That misses the load of
-other tools and output folders, so a side is also cold if only its nodes had committed few entries. Other systems' nodes
-count as warm a minute after their start. In names, *new* nodes are cold nodes, on either side."""
+Confman's nodes are several times slower while .NET compiles, which it does under load: idle time helps little. Where
+the runs have not recorded their warmth, the nodes count as warm after a minute of load, which we add up from the saved
+runs on the same nodes. That misses the load of other tools and output folders, so a side is also cold if only its nodes
+had committed few entries. Other systems' nodes count as warm a minute after their start. In names, *new* nodes are cold
+nodes, on either side."""
 
 from __future__ import annotations
 
@@ -12,13 +13,13 @@ from math import inf
 from statistics import median_low
 
 from confman_tui.results.comparison.model import OldOrNew
+from confman_tui.results.comparison.warm_sides import WARM_AFTER_COMMITS, usual_warmth, with_repeats
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import without_copies
 from confman_tui.results.run_kind import RunKind
+from confman_tui.results.warmth import Warmth
 
 NEW_FOR_S = 60.0
-WARM_AFTER_COMMITS = 1000
-"""A new cluster has committed 1 entry, and the default scenarios, which warm it, add 2,000 to 3,500."""
 KINDS_WITH_LOAD = (RunKind.SCENARIO, RunKind.STEP, RunKind.DRILL)
 _START_TOLERANCE_S = 2.0
 """Two sessions can find start times for one process that differ by this much."""
@@ -30,12 +31,18 @@ def cold_sides(
     """Return each side that cold nodes may have slowed, with a sentence that says why we think so. ``saved`` are the
     other runs of the output folder.
 
-    Each of two rules names at most one side, and neither overrules the other. Example: another tool has warmed the old
-    side's nodes, and the new side's were restarted and then served 30 s of reads. The commits name the new side, the
-    saved runs name the old side, and the band widens both ways.
+    A side that has recorded warm nodes is never named. Otherwise, each of three rules names at most one side, and none
+    overrules another. Example: another tool has warmed the old side's nodes, and the new side's were restarted and then
+    served 30 s of reads. The commits name the new side, the saved runs name the old side, and the band widens both
+    ways.
     """
+    old = with_repeats(old, saved)
+    new = with_repeats(new, saved)
     by_time = _cold_by_saved_load(old, new, saved) if _warms_under_load(old, new) else _cold_by_age(old, new)
-    return _cold_by_commits(old, new) | by_time
+    found = _cold_by_commits(old, new) | by_time | _cold_by_warmth("old", old, new, saved)
+    found |= _cold_by_warmth("new", new, old, saved)
+    runs_of = {"old": old, "new": new}
+    return {side: text for side, text in found.items() if not _has_recorded_warm_nodes(runs_of[side])}
 
 
 def side_on_new_nodes(
@@ -48,6 +55,36 @@ def side_on_new_nodes(
 def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()) -> str:
     """Say which side may have run on cold nodes, and why we think so; empty if neither did."""
     return "; ".join(cold_sides(old, new, saved).values())
+
+
+def _has_recorded_warm_nodes(side: Sequence[Manifest]) -> bool:
+    return sum(run.warmth is Warmth.WARM for run in side) > len(side) / 2
+
+
+def _cold_by_warmth(
+    side: OldOrNew, own: Sequence[Manifest], other: Sequence[Manifest], saved: Collection[Manifest]
+) -> dict[OldOrNew, str]:
+    """Name the side if its warmth, or that of the ``other`` side, shows that only its nodes were cold.
+
+    - It has recorded cold nodes, and nothing shows that the other side's were cold too.
+    - Its warmth is unknown and the other side has recorded warm nodes. Their warm-up is in no commit count and no saved
+      run, so the other rules may find both sides alike. This side's own count and load then decide.
+    """
+    warmth = usual_warmth(own)
+    other_warmth = usual_warmth(other)
+    if warmth is Warmth.COLD:
+        is_other_cold = other_warmth is Warmth.COLD or (other_warmth is Warmth.UNKNOWN and _has_few_commits(other))
+        return {} if is_other_cold else {side: f"the {side} side's nodes were cold when it began to measure"}
+    if warmth is Warmth.UNKNOWN and _has_recorded_warm_nodes(other) and _warms_under_load(own, other):
+        served_s, _ = _served_by_sides_s(own, other, saved)
+        if _has_few_commits(own) or _has_served_less(served_s, None):
+            return {side: f"the {side} side's nodes may have been cold: only the other side's are known to be warm"}
+    return {}
+
+
+def _has_few_commits(side: Sequence[Manifest]) -> bool:
+    commits = _commits_before(side)
+    return commits is not None and commits < WARM_AFTER_COMMITS
 
 
 def _cold_by_commits(old: Sequence[Manifest], new: Sequence[Manifest]) -> dict[OldOrNew, str]:
@@ -121,10 +158,8 @@ def _served_by_sides_s(
 
 def _served_s(side: Sequence[Manifest], loads: Sequence[Manifest]) -> float | None:
     """Return the seconds of load that the nodes had served when the side's middle run began to measure."""
-    groups = {run.group for run in side if run.group}
-    repeats = [run for run in loads if run.group in groups]
     served_s = []
-    for run in without_copies([*side, *repeats]):
+    for run in side:
         earlier_load_s = sum(load_s(other) for other in loads if _ran_earlier_on_same_nodes(other, run))
         served_s.append(run.warmup_s + earlier_load_s)
     return median_low(served_s) if served_s else None

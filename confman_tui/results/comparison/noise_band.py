@@ -2,15 +2,16 @@
 
 The band says how much slower, and how much faster, the new side could be without any change. It starts at
 `LARGE_FACTOR`, for throughput and p50 only: unchanged suites of a real Confman differed by up to 2.1 in those, and a
-single run's tails scatter too much. For repeats whose ranges are apart it starts lower, and covers every metric.
+single run's tails scatter too much. It starts lower for runs that only write, if both sides ran on warm Confman nodes
+and neither has a handicap. For repeats whose ranges are apart it starts lower still, and covers every metric.
 
-Whatever else could have slowed a side widens the band in that direction. Cold nodes or a busy machine double it, as
-unchanged suites then differed by up to 3.8. Reads from a node in another role double it once more, since on the demo
-cluster that alone makes a factor of 2. More keys multiply it by their ratio. A run with a flaw is left out,
-and so are runs whose count makes them so short that one hiccup decides their speed.
+Whatever else could have slowed a side widens the band in that direction. Cold nodes widen it to `COLD_FACTOR`, and a
+busy machine doubles it, as unchanged suites then differed by up to 3.8. Reads from a node in another role double it
+once more, since on the demo cluster that alone makes a factor of 2. More keys multiply it by their ratio. A run with a
+flaw is left out, and so are runs whose count makes them so short that one hiccup decides their speed.
 
 Example: the new side's reads take 6 times as long. Only it ran on cold nodes, and it began with 1,500 keys against
-1,000. The band reaches from 2.5 × 2 × 1.5 = 7.5 times slower to 2.5 times as fast, so there is no verdict.
+1,000. The band reaches from 10 × 1.5 = 15 times slower to 2.5 times as fast, so there is no verdict.
 
 Failed requests have a band too, in percentage points instead of factors: 5 points, or 50 for a side on cold nodes or a
 busy machine. Repeats whose ranges are apart can narrow it to 1 point. A verdict also takes 20 failures, without those
@@ -27,9 +28,11 @@ from statistics import fmean, median
 import msgspec
 
 from confman_tui.results.comparison.conditions import (
+    COLD_FACTOR,
     LARGE_FACTOR,
     MACHINE_FLAWS,
     MIN_SUCCESSES,
+    WARM_WRITES_FACTOR,
     Flaw,
     RunConditions,
     are_too_short,
@@ -66,7 +69,8 @@ from confman_tui.results.model import DRIFT_FACTOR, TAIL_DRIFT_FACTOR, drift_fac
 
 _HANDICAP_FACTOR = 2.0
 _NOTICEABLE_KEY_RATIO = 1.1
-"""A smaller surplus of keys widens the band too, but is not named beside a handicap that doubles it."""
+"""A smaller surplus of keys widens the band too, but is not named beside another handicap, and leaves warm
+writes their narrow band: two suites never have quite the same keys."""
 _MIN_DIFFERENCE_S = 0.1
 """Times near zero change by any factor."""
 _SIZE_UNITS = (ComparisonUnit.BYTES, ComparisonUnit.RATIO)
@@ -107,11 +111,13 @@ def with_noise_band(
     *,
     are_repeats: bool = False,
     are_comparable: bool = True,
+    are_warm: bool = False,
 ) -> MetricComparison:
     """Give an undecided row its band, and a verdict if its change is outside the band.
 
     A row is one metric of the comparison. With a verdict, it has the values of only the runs that the verdict rests on.
-    ``are_repeats`` means that a side has several runs in a row.
+    ``are_repeats`` means that a side has several runs in a row, and ``are_warm`` that all runs are known to have had
+    warm Confman nodes.
 
     A run with a flaw, such as an election, does not show the cluster's speed. If one of three repeats had an election,
     the other two stand for their side. If all three had one, the row gets no verdict, and its ``left_out`` says why.
@@ -130,7 +136,7 @@ def with_noise_band(
         new_runs = new_runs.without_flawed(row.metric)
         if is_of_speed(row.metric) and are_too_short(old_runs.conditions, new_runs.conditions):
             left_out = SidesFlaw.TOO_SHORT
-    band = _band_of(row.metric, old_runs, new_runs, are_repeats=are_repeats)
+    band = _band_of(row.metric, old_runs, new_runs, are_repeats=are_repeats, are_warm=are_warm)
     if band is None:
         return row
     row = replace(row, band=band, left_out=left_out)
@@ -197,15 +203,16 @@ def _flaw_for(metric: ComparedMetric, sample: Sample) -> Flaw | ClusterIncident 
     return Flaw.FEW_SUCCESSES if successes < MIN_SUCCESSES else None
 
 
-def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: bool) -> NoiseBand | None:
+def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: bool, are_warm: bool) -> NoiseBand | None:
     """Return the metric's band; None if the metric can get no verdict from so few runs, or with such small values.
 
     The band's base depends on what the runs show of their own scatter:
 
-    - Runs without ranges (see `have_ranges`) show nothing of it. Only throughput and p50 get a band, of 2.5.
+    - Runs without ranges (see `have_ranges`) show nothing of it. Only throughput and p50 get a band, of 2.5,
+      or of 1.75 for writes on warm nodes.
     - With repeats whose ranges are apart, what is left to allow for is the drift between the two sides' runs: 1.5, or 3
       for tail latencies and the growth of disk space.
-    - Repeats whose ranges overlap get a base of at least 2.5, like single runs.
+    - Repeats whose ranges overlap get at least the base of single runs.
     """
     old_values = old.values(metric)
     new_values = new.values(metric)
@@ -217,24 +224,35 @@ def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: boo
         return None
     drift = TAIL_DRIFT_FACTOR if metric.unit is ComparisonUnit.RATIO else drift_factor_of(metric.name)
     is_of_repeats = has_ranges and are_apart(old_values, new_values)
-    base = drift if is_of_repeats else max(drift, LARGE_FACTOR)
-    slower_by, new_handicaps = _widening(metric, new, old)
-    faster_by, old_handicaps = _widening(metric, old, new)
-    return NoiseBand(base, base * slower_by, base * faster_by, new_handicaps, old_handicaps, is_of_repeats)
+    is_of_warm_writes = are_warm and not is_of_repeats and _are_writes_without_handicap(metric, old, new)
+    of_single_runs = WARM_WRITES_FACTOR if is_of_warm_writes else LARGE_FACTOR
+    base = drift if is_of_repeats else max(drift, of_single_runs)
+    slower, new_handicaps = _widened(base, metric, new, old)
+    faster, old_handicaps = _widened(base, metric, old, new)
+    return NoiseBand(base, slower, faster, new_handicaps, old_handicaps, is_of_repeats, is_of_warm_writes)
 
 
-def _widening(metric: ComparedMetric, own: _Runs, other: _Runs) -> tuple[float, tuple[Handicap, ...]]:
-    """Return the factor by which something other than the change could have slowed ``own``, and the reasons.
+def _are_writes_without_handicap(metric: ComparedMetric, old: _Runs, new: _Runs) -> bool:
+    only_write = all(runs.conditions and not any(run.reads_ok for run in runs.conditions) for runs in (old, new))
+    widening = max(_widened(1.0, metric, own, other)[0] for own, other in ((old, new), (new, old)))
+    return metric.name in SPEED_METRIC_NAMES and only_write and widening < _NOTICEABLE_KEY_RATIO
 
-    Cold nodes and a busy machine double the factor only once, even together: with both, and 1,500 keys against 1,000,
-    it is 2 * 1.5 = 3. Reads from a node in another role widen the band for both sides, whichever read from the leader.
-    For a size, such as memory or disk space, only the keys count.
+
+def _widened(base: float, metric: ComparedMetric, own: _Runs, other: _Runs) -> tuple[float, tuple[Handicap, ...]]:
+    """Return the factor by which ``own`` could be slower without any change, and what has raised it from ``base``.
+
+    A busy machine adds nothing to cold nodes: with both, and 1,500 keys against 1,000, it is 10 * 1.5 = 15. Repeats
+    don't lower that of cold nodes, since all of them can be cold. The times of an election are mostly timeouts, so cold
+    nodes only double their band. Reads from a node in another role widen the band for both sides, whichever read from
+    the leader. For a size, such as memory or disk space, only the keys count.
     """
-    factor = 1.0
+    factor = base
     handicaps = []
     if metric.unit not in _SIZE_UNITS:
         handicaps = _cold_or_busy(own, other)
-        if handicaps:
+        if own.is_cold and is_of_speed(metric):
+            factor = COLD_FACTOR * max(1.0, base / LARGE_FACTOR)
+        elif handicaps:
             factor *= _HANDICAP_FACTOR
         if read_roles_differ(own.conditions, other.conditions):
             handicaps.append(Handicap.READ_ROLE)

@@ -6,14 +6,14 @@ overview's few places. A *handicap* is something other than the change that coul
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.core.text.numbers import counted, name_list, seconds
 from confman_tui.measurement.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import differ_in_key_count, minor_differences
-from confman_tui.results.comparison.conditions import had_silent_node, read_roles_differ, was_busier
+from confman_tui.results.comparison.conditions import COLD_FACTOR, had_silent_node, read_roles_differ, was_busier
 from confman_tui.results.comparison.disturbances import incidents_in
 from confman_tui.results.comparison.metrics import OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES
 from confman_tui.results.comparison.model import (
@@ -23,6 +23,7 @@ from confman_tui.results.comparison.model import (
     Handicap,
     MetricComparison,
     NoteRank,
+    OldOrNew,
     Side,
 )
 from confman_tui.results.model import ScenarioResult
@@ -86,6 +87,18 @@ def _notes_on_incidents(result: ScenarioResult) -> Iterator[ComparisonNote]:
         length = f"at least {seconds(longest.seconds)}" if longest.is_lower_bound else seconds(longest.seconds)
         text = f"write downtime of {length} without an election"
         yield ComparisonNote(text, "write downtime without an election", NoteRank.MINOR)
+
+
+def notes_on_cold_sides(why_cold: Mapping[OldOrNew, str]) -> Iterator[ComparisonNote]:
+    for side, text in why_cold.items():
+        yield ComparisonNote(text, "the nodes may have been cold", NoteRank.COLD_SIDE, side, Handicap.NEW_NODES)
+
+
+def cold_band_text(cold_sides: Collection[OldOrNew]) -> str:
+    """Return the clause that says what cold nodes mean for a verdict, such as ``so "better" needs 10×``."""
+    verdicts = {ComparisonVerdict.BETTER if side == "old" else ComparisonVerdict.WORSE for side in cold_sides}
+    verdict = f'"{verdicts.pop()}"' if len(verdicts) == 1 else "a verdict"
+    return f"so {verdict} needs {COLD_FACTOR:g}×"
 
 
 def notes_on_sides(old: Side, new: Side) -> Iterator[ComparisonNote]:

@@ -71,11 +71,13 @@ def compare_samples(
     cold_sides: Collection[OldOrNew] = (),
     with_more_keys: OldOrNew | None = None,
     are_comparable: bool = True,
+    are_warm: bool = False,
 ) -> tuple[MetricComparison, ...]:
     """Return a row with a verdict for each metric. A metric that no test decides gets a noise band.
 
     No test is made if grouping the runs has left too few samples, or if the load generator stood still in a run. Such
     runs are passed in only if their side has no others. Cold nodes may have slowed the ``cold_sides``.
+    ``are_warm`` means that all runs are known to have had warm Confman nodes.
     """
     old_runs = list(chain.from_iterable(old))
     new_runs = list(chain.from_iterable(new))
@@ -90,7 +92,15 @@ def compare_samples(
     if with_more_keys is not None:
         rows = tuple(_unless_keys_can_explain(row, with_more_keys) for row in rows)
     return tuple(
-        with_noise_band(row, old_runs, new_runs, cold_sides, are_repeats=are_repeats, are_comparable=are_comparable)
+        with_noise_band(
+            row,
+            old_runs,
+            new_runs,
+            cold_sides,
+            are_repeats=are_repeats,
+            are_comparable=are_comparable,
+            are_warm=are_warm,
+        )
         for row in rows
     )
 

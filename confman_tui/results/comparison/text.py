@@ -52,8 +52,8 @@ LEGEND = (
     "extended to 0",
 )
 _BAND_LEGEND = (
-    f"better, worse without a test: outside the noise, which is {LARGE_FACTOR:g}× for single runs, less for repeats "
-    "whose ranges are apart, and more if something else could have slowed a side"
+    f"better, worse without a test: outside the noise, which is {LARGE_FACTOR:g}× for single runs, less for warm "
+    "writes and for repeats whose ranges are apart, and more if something else could have slowed a side"
 )
 MIXED_ANSWER = "partly worse, partly better"
 _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)

@@ -100,7 +100,7 @@ class ComparisonOverviewDialog(ResultDialog):
         self._write_report()
 
     def action_copy_text(self) -> None:
-        text = render_verdict_and_table(self._page.head.badge, self._page.sections[0].table)
+        text = render_verdict_and_table(self._page.head.badge, self._page.sections[0].table, self._page.intro)
         cast(DialogHost, self.app).copy(text, "the answer and the rows, as Markdown")
 
     def content_version(self) -> object:

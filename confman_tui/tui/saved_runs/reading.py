@@ -13,7 +13,7 @@ Each side of a comparison is a run together with its repeats.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from threading import Event as Stop
 
@@ -29,8 +29,10 @@ from confman_tui.commands.report_files import HTML, render_comparison, report_te
 from confman_tui.commands.run_history import OpenedHistoryRun, open_history_run
 from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.failed_baselines import noting_failed, why_failed, with_failed_repeats
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
+from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import suites_among
@@ -94,7 +96,11 @@ def load_run(stored: StoredRun) -> OpenedHistoryRun:
 def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     """Compare two runs and their repeats (same label or ``--repeat``), even if their settings differ. Raises
     `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
-    before = _with_repeats(store, old, new)
+    return _compared_runs(store, _with_repeats(store, old, new), old, new)
+
+
+def _compared_runs(store: RunStore, before: Sequence[StoredRun], old: StoredRun, new: StoredRun) -> ComparedRuns:
+    """Compare ``new`` and its repeats with the runs ``before``, for which ``old`` stands."""
     after = _with_repeats(store, new, old)
     saved = store.runs()
     try:
@@ -119,35 +125,65 @@ def load_comparison_with_previous(
     run = store.find(run_id)
     if with_its_suite and run.manifest.suite:
         return compare_with_previous_suite(store, run.manifest.suite)
-    return load_comparison(store, previous_comparable_run(store, run), run)
+    old = previous_comparable_run(store, run)
+    before = _baseline_of(store, old, run)
+    compared = _compared_runs(store, before, old, run)
+    return replace(compared, comparison=_noting_failed_runs(store, compared.comparison, old, run))
+
+
+def _baseline_of(store: RunStore, old: StoredRun, new: StoredRun) -> tuple[StoredRun, ...]:
+    """Return ``old`` and the other runs of its label or group, without those that failed unless ``old`` is one."""
+    side = _with_repeats(store, old, new)
+    failed = {run.id for run in with_failed_repeats([run.manifest for run in side])}
+    return side if old.id in failed else tuple(run for run in side if run.id not in failed)
+
+
+def _noting_failed_runs(store: RunStore, comparison: RunComparison, old: StoredRun, new: StoredRun) -> RunComparison:
+    """Name the failed runs that were passed over: those after ``old`` on its cluster, and those of its label."""
+    of_label = {run.id for run in _with_repeats(store, old, new)}
+    compared = {*comparison.old.ids, *comparison.new.ids}
+    skipped = [
+        run
+        for run in _earlier_runs(store, new.manifest)
+        if run.id in of_label or (run.started > old.manifest.started and run.cluster.name == old.manifest.cluster.name)
+    ]
+    failed = [run for run in skipped if run.id not in compared and why_failed([run])]
+    return noting_failed(comparison, [run.id for run in failed], why_failed(failed))
+
+
+def _earlier_runs(store: RunStore, own: Manifest) -> list[Manifest]:
+    return [
+        other
+        for other in store.runs(own.of_scenario or own.scenario)
+        if other.kind == own.kind and other.started < own.started and not (own.group and other.group == own.group)
+    ]
 
 
 def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
     """Return the latest earlier run that ``compare`` accepts without ``--anyway``.
 
-    The candidates are the earlier runs of the same scenario and kind, newest first, with two exceptions:
+    The candidates are the earlier runs of the same scenario and kind, newest first, with three exceptions:
 
     - The run's own group is left out: run 3 of ``--repeat 3`` is not compared with run 2, which measured the same
       thing.
     - If the run is in a suite, the previous suite's runs come first. So ``write-10u`` of today's suite is compared with
       ``write-10u`` of yesterday's suite, even if that scenario ran by itself in between.
+    - Runs that failed by their requests or a check come last, with their repeats.
 
     Raises `NoComparableRunError` if there is no such run. Its text says what rules out the first run that was tried.
     """
     own = run.manifest
-    earlier = [
-        other
-        for other in store.runs(own.of_scenario or own.scenario)
-        if other.kind == own.kind and other.started < own.started and not (own.group and other.group == own.group)
-    ]
+    earlier = _earlier_runs(store, own)
     if own.suite:
         _, suites = suite_and_candidates(store, suites_among(store.runs()), own.suite)
         # suites[0] is the previous suite. The sort is stable, so the other runs stay newest first.
         earlier.sort(key=lambda other: not (suites and other.suite == suites[0].id))
+    failed = {other.id for other in with_failed_repeats(earlier)}
+    earlier.sort(key=lambda other: other.id in failed)
     obstacles = []
     for other in run.siblings(earlier[:MAX_RUNS_TRIED]):
         try:
-            compare_runs(_with_repeats(store, other, run), _with_repeats(store, run, other))
+            compare_runs(_baseline_of(store, other, run), _with_repeats(store, run, other))
         except UsageError as error:
             obstacles.append(_short_obstacle_text(error))
         else:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 
 from confman_tui.commands.compared_suites import ComparedSuites
 from confman_tui.core.errors import UsageError
+from confman_tui.results.comparison.failed_baselines import why_failed
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.row_change import row_change
 from confman_tui.results.comparison.text import MIXED_ANSWER, overall_verdict
@@ -41,13 +42,14 @@ def find_marks(store: RunStore, run_ids: Sequence[str], is_wanted: Callable[[], 
 def mark_of(comparison: RunComparison) -> ComparisonMark | None:
     """Return the verdict of the change that stands for the scenario, if it has one.
 
-    So a scenario is not better while another of its metrics looks much worse. Nor is it if it has lost writes.
+    So a scenario is not better while another of its metrics looks much worse. Nor is it if it has lost writes,
+    or if its only baseline has failed.
     """
     change = row_change(comparison)
     if change is None or not change.row.better_side:
         return None
     is_better = change.verdict is ComparisonVerdict.BETTER
-    if is_better and comparison.new.lost:
+    if is_better and (comparison.new.lost or why_failed(comparison.old.manifests)):
         return None
     is_mixed = overall_verdict([comparison]) == MIXED_ANSWER
     return ComparisonMark(change.verdict, is_mixed, comparison.old.started)

@@ -67,12 +67,15 @@ def test_the_page_has_verdict_bars_table_graphs_and_differences_in_this_order(tm
     assert in_order(page, "fsync", "bbbbbbbbbb", "What differed")
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert text == report(tmp_path, "before", "after", "--format", "markdown")
-    assert in_order(text, "## **❌ worse: ", "before → after", "| throughput req/s |", "| fsync | off | on |")
+    shown, _, folded = text.partition("<details><summary>Details</summary>\n\n")
+    assert in_order(shown, "## **❌ worse: ", "what differed: fsync off → on", "| write-10u |")
+    assert (shown.count("|---|"), shown.endswith(" |\n\n")) == (1, True)
+    assert in_order(folded, "before → after", "| fsync | off | on |", "| throughput req/s |", "\n\n</details>")
 
 
 def test_the_ids_of_two_labels_are_two_sides(tmp_path):
     text = report(tmp_path, *two_labels(tmp_path), "--format", "markdown")
-    assert text.startswith("## **❌ worse: p50 +28.4 %**\n\nbefore → after")
+    assert text.startswith("## **❌ worse: p50 +28.4 %**\n\n| scenario |")
     assert text.count("| throughput req/s |") == 1
 
 
@@ -94,7 +97,7 @@ def test_faster_runs_that_failed_are_not_shown_as_good(tmp_path, state, verdict)
     two_labels(tmp_path, slower=0.5, ended=ManifestMetrics(state=state, verdict="lost writes"))
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert verdict in text
-    assert ("4 of 4 new runs failed: lost writes" in text) == (state == "failed")
+    assert ("4 of 4 new runs failed: lost writes" in text.partition("<details>")[0]) == (state == "failed")
 
 
 def test_a_label_stays_text(tmp_path):

@@ -4,7 +4,7 @@ import pytest
 from msgspec import structs
 
 from confman_tui.commands.paired_runs import compare_all
-from confman_tui.presentation.tables.comparison_notes import brief_notes
+from confman_tui.presentation.tables.comparison_notes import leading_notes
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.new_nodes import cold_sides, new_nodes_text, side_on_new_nodes
 from confman_tui.results.manifest import ClusterInfo
@@ -114,7 +114,7 @@ def test_runs_that_are_not_compared_warm_the_nodes_too(tmp_path, earlier_s, verd
     document = comparisons_document(comparisons)
     assert document["verdict"] == verdict
     is_cold = verdict != "better"
-    assert ("old side: the nodes may have been cold" in brief_notes(comparisons)) == is_cold
+    assert leading_notes(comparisons) == ['old side: the nodes may have been cold, so "better" needs 10×'] * is_cold
     assert ("may have been cold" in document["comparisons"][0]["notes"][0]) == is_cold
 
 

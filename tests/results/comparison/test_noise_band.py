@@ -26,6 +26,7 @@ from confman_tui.results.comparison.text import overall_verdict
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.statistics.repeats import repeated
+from confman_tui.results.warmth import Warmth
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.previous_run import compared_with
 from tests.support.compared_runs import in_turn, keep, result_of_seed
@@ -36,6 +37,8 @@ RECORDED = Path(__file__).parents[2] / "data/confman-suites.csv"
 """The figures of default suites on a real Confman, with the nodes and the load on two cores."""
 UNCHANGED = ("same-1", "same-2", "same-3", "same-6", "kept-1", "warm-1", "busy-1")
 UNCHANGED_AND_QUIET = ("quiet-cold-1", "quiet-cold-2", "quiet-warm-1", "quiet-warm-2")
+WARMED = ("short-warmed-1", "short-warmed-2", "short-warmed-3", "short-warmed-4")
+UNCHANGED_AND_SHORT = ("short-cold-1", "short-after-cold-1", *WARMED)
 
 
 def limited_by(bottleneck):
@@ -60,6 +63,7 @@ def recorded_run(suite, scenario, read_role, seconds, others_cores, **counts):
     # one earlier run stands for all the load that its nodes had served
     started = START + crc32(f"{suite} {scenario}".encode())
     saved = structs.replace(saved, started=started, cluster=ClusterInfo(nodes_started=started - 500))
+    saved = structs.replace(saved, warmth=Warmth.WARM if suite in WARMED else Warmth.UNKNOWN)
     return saved, measured, structs.replace(saved, id="load", started=started - 400, duration_s=served_s)
 
 
@@ -74,15 +78,20 @@ def compare_recorded(old, new):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("suites", [UNCHANGED, UNCHANGED_AND_QUIET])
+@pytest.mark.parametrize("suites", [UNCHANGED, UNCHANGED_AND_QUIET, UNCHANGED_AND_SHORT])
 def test_no_pair_of_unchanged_suites_is_better_or_worse(suites):
     assert {overall_verdict(compare_recorded(*pair)) for pair in permutations(suites, 2)} == {"too few runs to say"}
+
+
+def test_only_the_writes_of_warmed_suites_have_the_narrow_band():
+    bases = [compared.metric("rps").band.base for compared in compare_recorded(*WARMED[:2])]
+    assert bases == [1.75, 1.75, 2.5, 2.5, 2.5]
 
 
 def test_two_first_suites_are_alike_and_a_second_one_may_be_faster():
     assert overall_verdict(compare_recorded("quiet-cold-2", "quiet-index-cold-1")) == "better"
     band = compare_recorded("quiet-cold-1", "quiet-warm-1")[0].metric("p50_us").band
-    assert (band.slower, band.faster, band.old_handicaps) == (2.5, 5, ("new_nodes",))
+    assert (band.slower, band.faster, band.old_handicaps) == (2.5, 10, ("new_nodes",))
 
 
 @pytest.mark.parametrize(
@@ -104,13 +113,13 @@ def test_a_real_change_is_found_and_never_in_the_wrong_direction(suite, answer):
     ("faster", "slower", "needed"),
     [
         ({}, {}, 2.5),
-        ({}, {"is_cold": True}, 5),
+        ({}, {"is_cold": True}, 10),
         ({}, {"others": 0.32}, 5),
         ({}, {"others": 0.28}, 2.5),
         ({"read_role": "leader"}, {"read_role": "follower"}, 5),
         ({"read_role": "follower"}, {"read_role": "leader"}, 5),
         ({}, {"keys": 1100}, 2.75),
-        ({}, {"is_cold": True, "others": 1.0, "keys": 1500}, 7.5),
+        ({}, {"is_cold": True, "others": 1.0, "keys": 1500}, 15),
         ({"read_role": "leader"}, {"others": 1.0, "read_role": "follower"}, 10),
         pytest.param({"is_cold": True, "others": 1.0, "keys": 3000}, {}, 2.5, id="only the faster side's handicaps"),
         pytest.param({"is_cold": True, "others": 1.0}, {"is_cold": True, "others": 1.0}, 2.5, id="shared handicaps"),
@@ -120,6 +129,8 @@ def test_a_real_change_is_found_and_never_in_the_wrong_direction(suite, answer):
 @pytest.mark.parametrize(("count", "base"), [(1, 2.5), (3, 1.5)])
 def test_what_could_have_slowed_a_side_widens_the_band(faster, slower, needed, count, base):
     fast = repeats(*[10] * count, **faster)
+    if "is_cold" in slower and not faster:
+        base = 2.5  # all repeats may be cold
     for share, verdicts in ((1.01, ["old", "new"]), (0.99, [None, None])):
         slow = repeats(*[10 * needed * base / 2.5 * share] * count, **slower)
         assert [

@@ -80,7 +80,8 @@ _KEYS = {
     ),
     "repeated": "rps p50_us p95_us p99_us max_us",
     "repeated.rps": "runs median min max mean stdev mad ci95_low ci95_high",
-    "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes more_failures answer",
+    "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes more_failures answer"
+    " skipped_failed",
     "comparison.changes": "measure before after change noise within_noise is_large has_noise_band",
     "generator_bound": "seconds reason advice since bottleneck",
     "outages": (

@@ -105,7 +105,9 @@ async def test_after_a_the_table_has_no_change_without_a_verdict_and_one_key_ope
         assert all(words in board.text() for words in ("▸ read-1u", "▄ new", "█│░", "these runs could show"))
         assert board.app.screen.query_one(Box).max_scroll_y == 0
         await board.press("c")
-        answer, _, heading, _, *rows = board.app.clipboard.splitlines()
+        answer, *intro, table = board.app.clipboard.split("\n\n")
+        heading, _, *rows = table.splitlines()
+        assert any("these runs could show" in line for line in intro)
         assert answer.startswith("**⚠️ no clear change")
         assert heading == "| scenario | req/s | p50 ms | p99 ms | verdict |"
         assert [row.split()[1] for row in rows] == list(ALL)
