@@ -106,9 +106,9 @@ def _summary(whole: ResultPage, max_rows: int) -> str:
 def _summary_with_one_table(page: ResultPage, max_rows: int) -> str:
     """Render the whole verdict, the intro, the rows of the first section, and the warnings."""
     badge = page.head.badge
-    rows = Section(replace(page.sections[0].table, notes=()))
     blocks = [f"## {_verdict(badge.text, badge.tone)}", *map(_escape_sentence, page.intro)]
-    return _joined([*blocks, _section(rows, max_rows), _remarks(page.warnings, max_rows)])
+    blocks += [_section(Section(replace(first.table, notes=())), max_rows) for first in page.sections[:1]]
+    return _joined([*blocks, _remarks(page.warnings, max_rows)])
 
 
 def _details_below_one_table(page: ResultPage, max_rows: int) -> str:
