@@ -139,7 +139,8 @@ class LoggedEvent:
     election_timeout_ms: int | None = None
     """The shortest election timeout with which the node has started, if this is its start and it logged that."""
     size_bytes: int | None = None
-    """Of a snapshot that has ended."""
+    entries: int | None = None
+    """The size and the number of keys of a snapshot that has ended."""
 
 
 @dataclass(frozen=True, slots=True)

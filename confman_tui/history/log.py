@@ -22,11 +22,13 @@ from threading import Lock
 
 import msgspec
 
-from confman_tui.history.operation import READ_BACK, Kind, Operation
+from confman_tui.history.operation import READ_BACK, WRITES, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 RECORD = Struct("<BBB6sHQddIq")
 """One operation, also as saved: kind, outcome, key prefix, key digits, node, value, start, end, client, revision."""
+_KIND_AND_TIMES = Struct("<B18xdd12x")
+"""A `RECORD` without its other fields."""
 MAX_SAVED_OPERATIONS = 1_400_000
 """The max number of operations in a saved history; they take 66 MB before compression."""
 _KIND_OFFSET = 0
@@ -167,6 +169,14 @@ class OperationLog:
             may_have_kinds = any((kind in READ_BACK) == is_read_back for kind in kinds)
             if may_have_kinds and namespace in (None, part_namespace):
                 yield from self._matching_operations(part, _KIND_OFFSET, bytes(kinds))
+
+    def write_periods(self, except_namespace: str) -> Iterator[tuple[float, float]]:
+        """Yield the start and end of each write, whatever its outcome. This is several times faster than `of_kinds`."""
+        for (_, namespace), chunks in tuple(self.parts.items()):
+            for chunk in chunks if namespace != except_namespace else ():
+                for kind, start, end in _KIND_AND_TIMES.iter_unpack(bytes(chunk)):
+                    if kind in WRITES:
+                        yield start, end
 
     # -- the writes that are read back
 

@@ -87,6 +87,8 @@ class Tile:
     """None if the result has nothing that the tile could measure, such as downtime without writes."""
     fact: str | None = None
     """Its text among the `Headline.facts`, if not that of its `phrase`; empty if a table has its number."""
+    terse_remark: str = ""
+    """A word that stays with the value even in a narrow line, such as ``snapshot``."""
 
     @property
     def value(self) -> str:

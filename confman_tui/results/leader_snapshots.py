@@ -9,6 +9,7 @@ from collections.abc import Iterable, Sequence
 from math import inf
 from typing import NamedTuple
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.failed_requests import election_periods
 from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
 from confman_tui.results.model import ScenarioResult
@@ -53,19 +54,40 @@ def snapshot_during_outage(outage: Outage, snapshots: Sequence[LeaderSnapshot]) 
 
 
 def snapshot_during_stall(run: ScenarioResult) -> LeaderSnapshot | None:
+    """Return the `snapshot_around_stall`, unless a write downtime names it already."""
+    snapshot = snapshot_around_stall(run)
+    if snapshot is None or any(snapshot_during_outage(outage, [snapshot]) for outage in _outages_in_stall(run)):
+        return None
+    return snapshot
+
+
+def snapshot_around_stall(run: ScenarioResult) -> LeaderSnapshot | None:
     """Return the snapshot that covers most of the run's longest stall, unless a fault, an election or a diagnosis tells
-    of that time, or a write downtime names the snapshot already."""
+    of that time, or this program stood still."""
+    if (period := _stall_period(run)) is None or _had_fault_or_election(run, *period):
+        return None
+    if any(outage.own_diagnosis is not None or outage.cause == OWN_STALL_CAUSE for outage in _outages_in_stall(run)):
+        return None
+    return _covering(*period, leader_snapshots([run]))
+
+
+def is_stall_in_snapshot(stall: ClientStall, runs: Iterable[ScenarioResult]) -> bool:
+    """Return whether the stall is the longest of one of these runs, and has a `snapshot_around_stall`."""
+    return any(run.outcome.client_stall_s == stall.seconds and snapshot_around_stall(run) for run in runs)
+
+
+def _stall_period(run: ScenarioResult) -> tuple[float, float] | None:
     if run.stall_period_s is None:
         return None
-    start, end = (run.outcome.started + after_s for after_s in run.stall_period_s)
-    snapshot = _covering(start, end, leader_snapshots([run]))
-    if snapshot is None or _had_fault_or_election(run, start, end):
-        return None
-    for outage in run.outages:
-        is_told = outage.own_diagnosis is not None or snapshot_during_outage(outage, [snapshot]) is not None
-        if is_told and outage.start < end and start < outage.end:
-            return None
-    return snapshot
+    start_s, end_s = run.stall_period_s
+    return run.outcome.started + start_s, run.outcome.started + end_s
+
+
+def _outages_in_stall(run: ScenarioResult) -> list[Outage]:
+    if (period := _stall_period(run)) is None:
+        return []
+    start, end = period
+    return [outage for outage in run.outages if outage.start < end and start < outage.end]
 
 
 def _had_fault_or_election(run: ScenarioResult, start: float, end: float) -> bool:

@@ -5,12 +5,15 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
+from itertools import accumulate
 from statistics import median
 from typing import NamedTuple
 
 import msgspec
 
+from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind, LoggedEvent
+from confman_tui.history.log import OperationLog
 from confman_tui.measurement.sample import SecondSample
 
 MAX_SAVED_SNAPSHOTS = 2_000
@@ -24,6 +27,11 @@ class NodeSnapshot:
     seconds: float | None
     """None unless both its beginning and its end were logged."""
     by_leader: bool
+    entries: int | None = None
+    size_bytes: int | None = None
+    """Both are None unless the node logs them."""
+    longest_write_s: float | None = None
+    """The longest of the load's writes, failed or not, that overlapped a leader's snapshot of known length."""
 
 
 class RunSnapshots(msgspec.Struct, frozen=True):
@@ -52,6 +60,7 @@ class SnapshotLog:
         """With ``after_s`` since the epoch."""
         self._unfinished_by_node: dict[str, int] = {}
         self._seconds: list[_SecondTail] = []
+        self._longest_write_s: dict[NodeSnapshot, float] = {}
 
     def add_logged(self, events: Iterable[LoggedEvent], leader: str | None) -> None:
         for event in events:
@@ -62,13 +71,41 @@ class SnapshotLog:
                 self._unfinished_by_node[event.node] = len(self._snapshots)
             elif index is not None:
                 begun = self._snapshots[index]
-                self._snapshots[index] = replace(begun, seconds=round(max(0.0, event.at - begun.after_s), 3))
+                seconds = round(max(0.0, event.at - begun.after_s), 3)
+                self._snapshots[index] = replace(
+                    begun, seconds=seconds, entries=event.entries, size_bytes=event.size_bytes
+                )
                 continue
-            self._snapshots.append(NodeSnapshot(event.node, event.at, None, event.node == leader))
+            self._snapshots.append(
+                NodeSnapshot(event.node, event.at, None, event.node == leader, event.entries, event.size_bytes)
+            )
 
     def add_second(self, sample: SecondSample) -> None:
         if not sample.warmup and sample.p99_us is not None:
             self._seconds.append(_SecondTail(sample.start, sample.end, sample.p99_us))
+
+    def add_writes(self, log: OperationLog) -> None:
+        """Find the longest write that overlapped each of the leader's snapshots. If there is one, this reads
+        the whole log."""
+        timed = sorted(
+            (snapshot for snapshot in tuple(self._snapshots) if snapshot.by_leader and snapshot.seconds is not None),
+            key=_end_of,
+        )
+        if not timed:
+            return
+        ends = [_end_of(snapshot) for snapshot in timed]
+        # An old leader's snapshot can overlap a new one's, so their beginnings need not be in order.
+        earliest_starts = list(accumulate((snapshot.after_s for snapshot in reversed(timed)), min))[::-1]
+        longest_s = [0.0] * len(timed)
+        for start, end in log.write_periods(PROBE_NAMESPACE):
+            index = bisect_right(ends, start)
+            while index < len(timed) and earliest_starts[index] < end:
+                if timed[index].after_s < end and end - start > longest_s[index]:
+                    longest_s[index] = end - start
+                index += 1
+        self._longest_write_s = {
+            snapshot: round(seconds, 6) for snapshot, seconds in zip(timed, longest_s, strict=True) if seconds
+        }
 
     def between(self, started: float, ended: float) -> RunSnapshots | None:
         """Return None if no snapshot was seen, which does not show that there was none."""
@@ -78,7 +115,14 @@ class SnapshotLog:
         seen.sort(key=lambda snapshot: snapshot.after_s)
         overlapping = {second for snapshot in seen if snapshot.by_leader for second in self._seconds_of(snapshot)}
         others = set(self._seconds) - overlapping
-        times = [replace(snapshot, after_s=round(snapshot.after_s - started, 3)) for snapshot in seen]
+        times = [
+            replace(
+                snapshot,
+                after_s=round(snapshot.after_s - started, 3),
+                longest_write_s=self._longest_write_s.get(snapshot),
+            )
+            for snapshot in seen
+        ]
         return RunSnapshots(
             count=len(seen),
             times=tuple(times[:MAX_SAVED_SNAPSHOTS]),

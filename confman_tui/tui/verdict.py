@@ -66,4 +66,5 @@ def _terse_texts(tile: Tile) -> tuple[str, ...]:
     name = _TERSE_NAMES.get(tile.name)
     if name is None:
         return ()
-    return (f"{name} {tile.value_without_margin}",)
+    text = f"{name} {tile.value_without_margin}"
+    return (f"{text} ({tile.terse_remark})", text) if tile.terse_remark else (text,)

@@ -52,6 +52,7 @@ def test_a_recorded_downtime_inside_a_snapshot_names_it(texts_of_saved_run):
     assert f"0.88 ± 0.43 s write downtime ({DURING} of 1.02 s)" in shown
     assert "Snapshots by the leader 2 of 6 its longest 1.02 s met a write downtime 1" in shown
     assert all(f"{DURING} of 1.02 s" in report for report in reports)
+    assert all("From the first to the last: 0.45 s → 1.02 s (2.3×)." in text for text in (shown, *reports))
 
 
 def test_a_recorded_failure_has_the_state_of_its_node_beside_it(texts_of_saved_run):
@@ -108,6 +109,16 @@ def test_a_stall_without_downtime_names_its_snapshot_too(after_s, elections, is_
     stalled = outcome(client_stall_s=1.5, stalled_users=3)
     run = with_snapshot(after_s, 1.4, outcome=stalled, stall_period_s=(5.0, 6.5), elections=elections)
     assert (DURING in unwrapped(on_terminal(run))) is is_named
+    assert ("client stall 1.50 s during a snapshot" in in_pipe(run).splitlines()[0]) is is_named
+
+
+@pytest.mark.parametrize(("cause", "is_named"), [(DOWNTIME.cause, True), (OWN_STALL_CAUSE, False)])
+def test_the_headline_names_the_snapshot_of_a_stall_that_outlasts_its_downtime(cause, is_named):
+    stalled = outcome(client_stall_s=4.0, stalled_users=3)
+    run = with_snapshot(4.9, 3.9, outcome=stalled, stall_period_s=(5.0, 9.0), outages=(replace(DOWNTIME, cause=cause),))
+    text = in_pipe(run)
+    assert "client stall 4.00 s" in text.splitlines()[0]
+    assert ("during a snapshot" in text.splitlines()[0]) is is_named
 
 
 @pytest.mark.parametrize(

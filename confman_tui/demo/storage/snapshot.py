@@ -44,6 +44,7 @@ class _SnapshotInProgress(NamedTuple):
     file: BinaryIO
     writer: SnapshotWriter
     slices: Iterator[list[tuple[Any, ...]]]
+    entry_count: int
 
 
 class LastEntries(NamedTuple):
@@ -100,7 +101,7 @@ class Snapshots:
         except OSError as error:
             self._on_write_error(error)
             return
-        self._writing = _SnapshotInProgress(file, writer, row_slices(entries))
+        self._writing = _SnapshotInProgress(file, writer, row_slices(entries), len(entries))
         self._state = SERIALIZER_STATE.SERIALIZING
         loop.call_later(SLICE_PAUSE_S, self._write_slice, self._writing)
 
@@ -139,7 +140,7 @@ class Snapshots:
         else:
             self._writing = None
             self._state = SERIALIZER_STATE.SUCCESS
-            log.info("snapshot written: %d bytes", size_bytes)
+            log.info("snapshot written: %d bytes, %d entries", size_bytes, writing.entry_count)
 
     def _on_write_error(self, error: OSError) -> None:
         log.error("no snapshot could be written: %s", error)

@@ -21,7 +21,7 @@ _ELECTION_EVENT = re.compile(
     rf"(?: votes=(?P<votes>{NUMBER}))?(?P<in_pre_vote> stage=pre_vote)?"
 )
 _STARTED = re.compile(rf"({_NAME}) serves \S+")
-_SNAPSHOT_WRITTEN = re.compile(rf"snapshot written(?:: ({NUMBER}) bytes)?")
+_SNAPSHOT_WRITTEN = re.compile(rf"snapshot written(?:: ({NUMBER}) bytes(?:, ({NUMBER}) entries)?)?")
 # Matches: term 2: node-3 is the leader
 # Matches: term 1: no leader is known
 _LEADER_CHANGED = re.compile(rf"term ({NUMBER}): (?:({_NAME}) is the leader|no leader is known)")
@@ -67,7 +67,7 @@ class DemoParser(LogParser):
         elif message == "snapshot begun":
             yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
         elif found := _SNAPSHOT_WRITTEN.fullmatch(message):
-            yield ParsedEvent(Kind.SNAPSHOT, size_bytes=_number(found[1]))
+            yield ParsedEvent(Kind.SNAPSHOT, size_bytes=_number(found[1]), entries=_number(found[2]))
 
 
 def _number(digits: str | None) -> int | None:

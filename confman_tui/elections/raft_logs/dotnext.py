@@ -31,6 +31,7 @@ _UNAVAILABLE = re.compile(r"Cluster member (\S+) is unavailable$")
 _TIMED_OUT = re.compile(r"\s*System\.(Threading\.Tasks\.TaskCanceled|OperationCanceled|Timeout)Exception\b")
 _LEADER_CHANGED = re.compile(r"Leader changed to: (\S+)$")
 _SNAPSHOT_SIZE = re.compile(rf", ({NUMBER}) bytes$")
+_SNAPSHOT_ENTRIES = re.compile(rf"Snapshot created: ({NUMBER}) configs")
 _SHUTDOWN = ("Microsoft.Hosting.Lifetime", "Application is shutting down...")
 _MAX_TRANSITION_S = 5.0
 
@@ -137,4 +138,7 @@ class DotNextParser(LogParser):
             yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
         elif message.startswith("Snapshot created: "):
             size = _SNAPSHOT_SIZE.search(message)
-            yield ParsedEvent(Kind.SNAPSHOT, size_bytes=int(size[1]) if size else None)
+            entries = _SNAPSHOT_ENTRIES.match(message)
+            yield ParsedEvent(
+                Kind.SNAPSHOT, size_bytes=int(size[1]) if size else None, entries=int(entries[1]) if entries else None
+            )

@@ -127,6 +127,7 @@ class RaftLogReader:
             seconds=parsed.seconds,
             election_timeout_ms=parsed.election_timeout_ms,
             size_bytes=parsed.size_bytes,
+            entries=parsed.entries,
             uncertainty_s=_uncertainty_s(line),
         )
 

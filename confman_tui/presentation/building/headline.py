@@ -27,6 +27,7 @@ from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.count_time import time_texts, time_tile
 from confman_tui.presentation.building.tiles import (
+    DURING_SNAPSHOT,
     capacity_tile,
     drill_tiles,
     impact_tiles,
@@ -43,6 +44,7 @@ from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
+from confman_tui.results.leader_snapshots import is_stall_in_snapshot
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.series_text import series_headline_metrics
@@ -93,6 +95,8 @@ def stall_lead(results: Sequence[AnyResult]) -> tuple[Phrase, ...]:
     short = f"stall {stall.seconds_text} s"
     if stall != shown_stall(results) and any(run.warmup_s for result in results for run in runs_in(result)):
         short += " in the warm-up"
+    if is_stall_in_snapshot(stall, (run for result in results for run in runs_in(result))):
+        return (Phrase(Topic.LONG_STALL, f"client {short} {DURING_SNAPSHOT}", f"{short} (snapshot)"),)
     return (Phrase(Topic.LONG_STALL, f"client {short}", short),)
 
 

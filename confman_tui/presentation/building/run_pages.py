@@ -42,6 +42,7 @@ from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import NoteWeight, Remark, RepeatAdditions, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
+from confman_tui.presentation.tables.longest_snapshots import longest_snapshots_table
 from confman_tui.presentation.tables.node_work import node_timings_note, snapshots_table
 from confman_tui.presentation.tables.reply_table import result_failures_table
 from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
@@ -470,6 +471,7 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
         run_tables.member_requests_table(result),
         run_tables.node_times_table(result, names),
         snapshots_table(result),
+        longest_snapshots_table(result),
     )
     usage = Section(run_tables.resource_usage_table(result.generator, names))
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning

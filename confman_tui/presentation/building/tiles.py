@@ -32,7 +32,12 @@ from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, do
 from confman_tui.results.findings import findings_of
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.leader_snapshots import leader_snapshots, snapshot_during_outage, snapshot_during_stall
+from confman_tui.results.leader_snapshots import (
+    is_stall_in_snapshot,
+    leader_snapshots,
+    snapshot_during_outage,
+    snapshot_during_stall,
+)
 from confman_tui.results.model import DrillResult, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.shown_stall import shown_stall
@@ -41,6 +46,8 @@ from confman_tui.results.statistics.repeats import median_of, merge_verification
 from confman_tui.results.suite_latency import SuiteLatency, latencies_of_results
 from confman_tui.results.tree import runs_in
 from confman_tui.wording.base import in_brackets
+
+DURING_SNAPSHOT = "during a snapshot"
 
 
 def speed_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
@@ -253,11 +260,18 @@ def _stall_tile(stall: ClientStall | None, results: Sequence[ScenarioResult]) ->
         return Tile("Client stall", "client stall", number, "good", (), Phrase(Topic.CLIENT_STALL, text, text))
     users = counted(stall.users, "user")
     remarks = [users]
-    for run in chain.from_iterable(map(runs_in, results)):
+    runs = list(chain.from_iterable(map(runs_in, results)))
+    for run in runs:
         if run.outcome.client_stall_s == stall.seconds and (snapshot := snapshot_during_stall(run)) is not None:
             remarks.append(snapshot.during_text)
-    phrase = Phrase.with_detail(Topic.CLIENT_STALL, text, in_brackets(", ".join(remarks)))
-    return Tile("Client stall", "client stall", number, "warn", (users,), phrase)
+    short = text
+    terse_remark = ""
+    if is_stall_in_snapshot(stall, runs):
+        terse_remark = "snapshot"
+        short = f"{text} {DURING_SNAPSHOT}"
+        remarks = remarks if len(remarks) > 1 else [users, DURING_SNAPSHOT]  # a write downtime gives its length
+    phrase = Phrase(Topic.CLIENT_STALL, text + in_brackets(", ".join(remarks)), short)
+    return Tile("Client stall", "client stall", number, "warn", (users,), phrase, terse_remark=terse_remark)
 
 
 def _failed_tile(failures: int, requests: int) -> Tile:

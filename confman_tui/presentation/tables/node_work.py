@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.core.text.numbers import count, per_cent, seconds, three_digits
+from confman_tui.core.text.numbers import count, per_cent
+from confman_tui.presentation.tables.longest_snapshots import duration_text
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.leader_snapshots import leader_snapshots
 from confman_tui.results.model import ScenarioResult
@@ -40,12 +41,11 @@ def snapshots_table(result: ScenarioResult) -> Table:
     with_times = sum(len(snapshots.times) for snapshots in logged)
     of_leader = leader_snapshots([result])
     longest_s = max((snapshot.seconds or 0.0 for snapshot in of_leader), default=0.0)
-    longest = seconds(longest_s) if longest_s >= 0.1 else f"{three_digits(1000 * longest_s)} ms"
     in_downtime = sum(any(map(snapshot.meets, result.outages)) for snapshot in of_leader)
     return Table.of_pairs(
         "Snapshots",
         ("by the leader", f"{len(of_leader):,} of {with_times:,}"),
-        ("its longest", longest_s and longest),
+        ("its longest", longest_s and duration_text(longest_s)),
         ("met a write downtime", of_leader and count(in_downtime), "warn" if in_downtime else "plain"),
         notes=[f"These are the first of {total:,}."] if total > with_times else [],
     )

@@ -32,7 +32,7 @@ class Log:
                 if text.startswith(DEMO):
                     stamp = stamp.replace("T", " ").replace(".", ",")
                 print(text.format(stamp), file=file)
-        self._logs.poll()
+        self.events = self._logs.poll()
         return [(snapshot.seconds, snapshot.size_bytes) for snapshot in self._logs.snapshots.take()]
 
 
@@ -49,6 +49,20 @@ def test_the_duration_is_between_the_times_in_the_lines(tmp_path, start, end, si
     log = Log(tmp_path)
     assert log.snapshots_after((0.125, start)) == []
     assert log.snapshots_after((2.375, end)) == [(2.25, size_bytes)]
+
+
+@pytest.mark.parametrize(
+    ("end", "entries"),
+    [
+        (CREATED, 2969),
+        (DEMO + "snapshot written: 4096 bytes, 12 entries", 12),
+        (ETCD % "saved snapshot", None),
+    ],
+)
+def test_the_entries_of_a_snapshot_are_read_where_they_are_logged(tmp_path, end, entries):
+    log = Log(tmp_path)
+    log.snapshots_after((0, end))
+    assert [event.entries for event in log.events] == [entries]
 
 
 def test_an_end_without_its_own_start_has_no_duration(tmp_path):
