@@ -22,7 +22,10 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from confman_tui import __version__
-from confman_tui.ab.build_files import (
+from confman_tui.ab.model import SIDES, Difference, SideDifferenceKind
+from confman_tui.ab.sameness import run_the_same
+from confman_tui.core.text.secret_forms import shown_variable
+from confman_tui.observer.builds.files import (
     FileDigests,
     code_named_in,
     find_program,
@@ -30,9 +33,6 @@ from confman_tui.ab.build_files import (
     program_files,
     short_hash,
 )
-from confman_tui.ab.model import SIDES, Difference, SideDifferenceKind
-from confman_tui.ab.sameness import run_the_same
-from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.systems import ETCD

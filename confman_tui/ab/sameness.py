@@ -12,11 +12,17 @@ from __future__ import annotations
 
 import filecmp
 import mmap
-import os
 import re
 from pathlib import Path
 
-from confman_tui.ab.build_files import is_code, is_shell_script, program_files, script_text
+from confman_tui.observer.builds.files import (
+    INTERPRETER,
+    is_code,
+    is_cut,
+    is_plain_python,
+    is_shell_script,
+    script_text,
+)
 
 _CONFIGURATION_SUFFIXES = frozenset(
     (".cfg", ".conf", ".crt", ".hcl", ".ini", ".json", ".key", ".pem", ".properties", ".yaml", ".yml")
@@ -27,16 +33,10 @@ _LIBRARY_BY_PLACE = (re.compile(rb"\$\{?ORIGIN\}?[/:\0]"), re.compile(rb"@(?:loa
 
 Two patterns are searched faster than one. The word $ORIGIN alone is also in any program that reads DNS zones.
 """
-_INTERPRETER = re.compile(r"(python|pypy|java|node|deno|bun|ruby|perl|php|lua|dotnet|erl)[\d.]*")
-"""The file name of an interpreter, such as ``python3.12``."""
 _FILE_BESIDE_SCRIPT = re.compile(r'(?:\$\(dirname (?:"\$0"|\$0)\)|\$\{0%/\*\})"?/([\w./+-]+)"?(?=\s|$)')
 """A file that a shell script names beside itself: ``server`` in ``exec "$(dirname "$0")/server" "$@"``."""
 _PLACE_IN_SHELL = re.compile(r"\$0|\$\{0|\$_\b|BASH_SOURCE|dirname|realpath|readlink|%/|/proc/|\bcaller\b")
 """A sign that a shell script uses its own place, as in ``cd "$(dirname "$0")"``."""
-_PLACE_IN_PYTHON = re.compile(
-    r"__(file|spec|loader|path|import)__|sys\.path|argv(?!\[[1-9])|/proc/|\b(inspect|importlib|pkgutil|runpy)\b"
-)
-"""The same for Python, as in ``load(Path(__file__).parents[1])``. ``sys.argv[1]`` is only an argument, and no sign."""
 
 
 def run_the_same(a: Path, b: Path) -> bool:
@@ -68,18 +68,13 @@ def _run_the_same(a: Path, b: Path, callers: frozenset[Path]) -> bool:
         return False
     if is_shell_script(a):
         text = script_text(a)
-        if _is_cut(a, text) or _PLACE_IN_SHELL.search(_FILE_BESIDE_SCRIPT.sub("", text)):
+        if is_cut(a, text) or _PLACE_IN_SHELL.search(_FILE_BESIDE_SCRIPT.sub("", text)):
             return False
         names = set(_FILE_BESIDE_SCRIPT.findall(text))
         return all(_run_the_same(a.parent / name, b.parent / name, callers | {a}) for name in names)
-    if not (a.suffix in _CONFIGURATION_SUFFIXES or _is_plain_native_program(a) or _is_plain_python(a)):
+    if not (a.suffix in _CONFIGURATION_SUFFIXES or _is_plain_native_program(a) or is_plain_python(a)):
         return False
     return not (_code_differs(a.parent, b.parent) or _code_differs(a.resolve().parent, b.resolve().parent))
-
-
-def _is_cut(script: Path, text: str) -> bool:
-    """Return whether ``text`` is only the beginning of the script."""
-    return 0 < len(os.fsencode(text)) < script.stat().st_size
 
 
 def _is_plain_native_program(file: Path) -> bool:
@@ -87,18 +82,7 @@ def _is_plain_native_program(file: Path) -> bool:
     with file.open("rb") as stream, mmap.mmap(stream.fileno(), 0, access=mmap.ACCESS_READ) as content:
         if content[:4] not in _NATIVE_MAGIC or any(marker.search(content) for marker in _LIBRARY_BY_PLACE):
             return False
-    return not any(_INTERPRETER.fullmatch(name) for name in (file.name, file.resolve().name))
-
-
-def _is_plain_python(file: Path) -> bool:
-    """Return whether a file is a Python script that, like its modules, uses no file's place and no local package."""
-    if file.suffix != ".py" and "python" not in script_text(file).partition("\n")[0]:
-        return False
-    for used in program_files(file.resolve()):
-        text = script_text(used)
-        if used.name == "__init__.py" or _is_cut(used, text) or _PLACE_IN_PYTHON.search(text):
-            return False
-    return True
+    return not any(INTERPRETER.fullmatch(name) for name in (file.name, file.resolve().name))
 
 
 def _code_differs(a: Path, b: Path) -> bool:

@@ -32,6 +32,7 @@ from confman_tui.presentation.renderers.plain_text import render_text, section_l
 from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
+from confman_tui.results.comparison.code_change import build_text
 from confman_tui.results.formatting import iso, one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
@@ -332,6 +333,7 @@ def run_details_table(run: StoredRun) -> Table:
         ("cluster", _cluster_text(manifest)),
         ("machine", _machine_text(manifest)),
         ("versions", ", ".join(f"{name} {version}" for name, version in manifest.versions.items())),
+        ("build", build_text(manifest)),
         ("git", _commit_text(manifest)),
         ("files", str(run.folder)),
         notes=notes,
@@ -374,4 +376,5 @@ def _machine_text(run: Manifest) -> str:
 def _commit_text(run: Manifest) -> str:
     if not run.git_commit:
         return ""
-    return " on ".join(filter(None, (run.git_commit[:12], run.git_branch)))
+    commit = " on ".join(filter(None, (run.git_commit[:12], run.git_branch)))
+    return f"{commit}, edited" if run.git_edited else commit

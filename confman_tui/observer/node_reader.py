@@ -1,5 +1,5 @@
-"""The process that reads the nodes' memory, disk space and logs. In the load's interpreter, a chatty log or a folder
-with many files would hold up requests."""
+"""The process that reads the nodes' memory, disk space, logs and builds. In the load's interpreter, a chatty log or a
+folder with many files would hold up requests."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.node_log import LOG_FILE
 from confman_tui.core.secret import remember
+from confman_tui.observer.builds.hasher import BuildHasher
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.own_logs import OwnLogs
 from confman_tui.observer.node_meter import NodeMeter
@@ -38,6 +39,7 @@ class _Reader:
             self._logs.poll()
             self._logs.take_lines()
         self._own_logs = OwnLogs(self._logs, options.marks, self._clock)
+        self._builds = BuildHasher(self._clock)
         self._known = ReaderCommand({})
         self._sources: tuple[LogSource, ...] = ()
         self._due_at = inf
@@ -69,6 +71,7 @@ class _Reader:
         at = self._clock()
         is_due = bool(request) or at >= self._due_at
         known = self._known
+        self._builds.follow(known.pids, known.responding)
         if self._options.follows_output and (is_due or has_news):
             self._own_logs.follow_files(known.pids)
         self._own_logs.follow_commands(known.log_commands, known.responding, known.leader)
@@ -99,7 +102,7 @@ class _Reader:
         lines, left_out = self._logs.take_lines()
         errors = self._logs.errors.take()
         snapshots = self._logs.snapshots.take()
-        send(self._sink, NodeReading(at, usage, lines, left_out, request, errors, snapshots))
+        send(self._sink, NodeReading(at, usage, lines, left_out, request, errors, snapshots, self._builds.take()))
 
     def _update_names(self) -> None:
         names = {node: set(given) for node, given in self._known.names.items()}

@@ -49,6 +49,21 @@ class SourcesRead(msgspec.Struct, frozen=True, tag=True):
     troubles: tuple[CommandTrouble, ...] = ()
 
 
+class NodeBuild(msgspec.Struct, frozen=True, kw_only=True):
+    """The code that one process of a node runs."""
+
+    pid: int
+    identity: str
+    """Tells the process from a later one with its pid."""
+    started: float
+    hash: str
+    """Of the contents of its files; empty if unknown."""
+    is_complete: bool
+    """Whether those files are known to hold all of its code."""
+    is_outdated: bool
+    """Whether they have changed since the process started."""
+
+
 class NodeReading(msgspec.Struct, frozen=True, tag=True):
     at: float
     usage: tuple[NodeUsage, ...]
@@ -58,3 +73,5 @@ class NodeReading(msgspec.Struct, frozen=True, tag=True):
     request: int
     errors: tuple[LoggedError, ...] = ()
     snapshots: tuple[LoggedSnapshot, ...] = ()
+    builds: dict[str, NodeBuild] = {}
+    """Those of the processes that were examined since the previous reading, by node."""

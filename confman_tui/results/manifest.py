@@ -86,6 +86,19 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
         return self.context or first.partition("://")[2]
 
 
+class Build(msgspec.Struct, frozen=True, kw_only=True):
+    """The code that the nodes ran, if all of them were processes on this machine."""
+
+    hashes: tuple[str, ...] = ()
+    """A hash of the code's files; several if the nodes ran different builds, and none if that of a node is unknown."""
+    complete: bool = False
+    """Whether those files are known to hold all of the code. A script may load others."""
+    outdated: bool = False
+    """Whether files had changed since a node's start, so that they were not what it ran."""
+    processes: tuple[str, ...] = ()
+    """Identifies the nodes' processes."""
+
+
 class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     """The headline metrics of a run; None where the run has no such value. ``rps`` counts only successes."""
 
@@ -198,6 +211,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     git_commit: str = ""
     """The working directory's commit when the run began, if it is in a repository. The nodes may run other code."""
     git_branch: str = ""
+    git_edited: bool | None = None
+    """Whether tracked files differed from that commit; None if unknown."""
+    build: Build | None = None
     parent: str = ""
     """ID of the series, sweep, experiment or hunt that the run is part of."""
     sample: str = ""

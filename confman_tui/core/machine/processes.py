@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
+import time
 
 import psutil
 
@@ -44,8 +46,11 @@ def _identity(process: psutil.Process) -> str:
     moment on macOS. psutil has no public name for that time, and from 8.0 on hashes a process by its pid alone.
 
     Saved claims and runs hold the result, so the formula must stay. Numbers hash alike in every process."""
-    started = psutil._psplatform.Process(process.pid).create_time(monotonic=True)  # type: ignore[attr-defined]
-    return f"{abs(hash((process.pid, started))):x}"
+    return f"{abs(hash((process.pid, _kernels_start(process)))):x}"
+
+
+def _kernels_start(process: psutil.Process) -> float:
+    return float(psutil._psplatform.Process(process.pid).create_time(monotonic=True))  # type: ignore[attr-defined]
 
 
 def still_runs(pid: int, identity: str) -> bool | None:
@@ -67,6 +72,14 @@ def started_at(pid: int) -> float | None:
         return psutil.Process(pid).create_time()
     except PROCESS_ERRORS:
         return None
+
+
+def precise_start(process: psutil.Process) -> float:
+    """Return a process's start in epoch seconds, to compare with the times of files. On Linux, `started_at` is up to a
+    second early, since psutil adds the time of the boot in whole seconds. Raises one of `PROCESS_ERRORS`."""
+    if sys.platform == "linux":
+        return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + _kernels_start(process)
+    return process.create_time()
 
 
 def output_of_tool(*words: str) -> str:

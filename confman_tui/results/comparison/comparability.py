@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from functools import partial
 
+from confman_tui.results.comparison.code_change import build_name
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
@@ -40,7 +41,7 @@ class DifferenceKind(Enum):
     CLUSTER = auto()
     """The cluster under test differs. The difference is reported, and the runs are still compared."""
     BUILD = auto()
-    """The server version or commit differs. It is treated like `CLUSTER`, but does not count as a changed setting."""
+    """The build, server version or commit differs. It is treated like `CLUSTER`, but is no changed setting."""
     MINOR = auto()
     """The difference may affect the results a little, so the comparison gets a note."""
 
@@ -118,6 +119,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "launch": lambda run: " ".join((run.cluster.launch, *run.cluster.launch_env)) or None,
         "file system": lambda run: run.cluster.file_system or None,
         "server version": lambda run: run.cluster.server_version or None,
+        "build": build_name,
         "commit": lambda run: run.git_commit[:10] or None,
     },
     DifferenceKind.MINOR: {

@@ -33,8 +33,6 @@ class ParentFolder:
             versions=here.versions,
             machine=here.machine,
             cluster=_common_cluster([]),
-            git_commit=here.git_commit,
-            git_branch=here.git_branch,
             writer_pid=here.pid,
             writer_started=here.started,
             writer_identity=here.identity,
@@ -52,9 +50,11 @@ class ParentFolder:
     def update(
         self, run_ids: Sequence[str], verdict: Mapping[str, Any], *, ended: float | None, stopped_early: bool
     ) -> None:
-        """Describe the parts' cluster and, with ``ended``, save their totals, which the verdict's fields override."""
+        """Save the parts' cluster and commit and, with ``ended``, their totals, which the verdict's fields override."""
         runs = self.manifests(run_ids)
         cluster = _common_cluster([run.cluster for run in runs])
+        if first := next((run for run in runs if run.git_commit), None):
+            self._folder.amend(git_commit=first.git_commit, git_branch=first.git_branch, git_edited=first.git_edited)
         if ended is None:
             self._folder.update(cluster=cluster)
             return

@@ -27,8 +27,9 @@ from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
-from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
+from confman_tui.session.events import Event, Level, NodesSampled, Phase, PhaseChanged, ScenarioEnded
 from confman_tui.session.saving.node_data import NodeDataKeeper
+from confman_tui.session.saving.run_code import CodeRecorder
 from confman_tui.session.saving.run_identity import name_of_run, saved_parameters_of
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.settings import Settings
@@ -48,6 +49,7 @@ class SavingSession(Protocol):
     """What this module needs from `confman_tui.session.session.Session`."""
 
     clock: Clock
+    settings: Settings
 
     @property
     def cluster(self) -> ClusterConnection: ...
@@ -68,6 +70,7 @@ class RunSaver:
         """Keeps the nodes' data after a failed run, unless its ``is_enabled`` is cleared."""
         self._session = session
         self._environment: RunEnvironment | None = None
+        self._code = CodeRecorder(self._report_error)
         self._latest_state_events = StateEvents()
         self._run_recording: Recording | None = None
         self._series_recording: Recording | None = None
@@ -92,6 +95,11 @@ class RunSaver:
         self._latest_state_events.update(event)
         if isinstance(event, PhaseChanged) and event.phase is Phase.IDLE:
             self._writers_since_idle = []
+            self._code.end_activity()
+        elif isinstance(event, PhaseChanged):
+            self._code.begin_activity(self._session.settings.output_dir)
+        elif isinstance(event, NodesSampled):
+            self._code.add_new_builds()
         run, series = self._run_recording, self._series_recording
         if run is None and series is None:
             return
@@ -265,13 +273,16 @@ class RunSaver:
         self, kind: RunKind, name: str, settings: Settings, fields: dict[str, Any], report_error: Callable[[str], None]
     ) -> RunFolder | None:
         session = self._session
-        here = self._environment.with_current_commit() if self._environment else collect_environment()
+        here = self._environment or collect_environment()
         manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **fields)
         try:
-            return RunFolder(settings.output_dir, manifest)
+            folder = RunFolder(settings.output_dir, manifest)
         except ResultsError as error:
             report_error(str(error))
             return None
+        cluster = session.cluster
+        self._code.add_run(folder, settings.output_dir, cluster.monitor.view.responding, cluster.node_reader.builds)
+        return folder
 
     def _start_recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
         """Start recording events in the folder. With ``sparse``, unchanged periodic readings are mostly left out."""
@@ -290,6 +301,7 @@ class RunSaver:
         self._session.report_finding(unsaved_file_finding(str(error)))
 
     def close(self) -> None:
+        self._code.close()
         self._end_run()
         self.close_series_recording()
 
@@ -339,8 +351,6 @@ def manifest_for(
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),
         ),
-        git_commit=environment.git_commit,
-        git_branch=environment.git_branch,
         writer_pid=environment.pid,
         writer_started=environment.started,
         writer_identity=environment.identity,

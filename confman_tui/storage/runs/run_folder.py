@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+import threading
 from collections.abc import Callable
 from datetime import datetime
 from pathlib import Path
@@ -30,6 +31,7 @@ class RunFolder:
     def __init__(self, output_dir: Path, manifest: Manifest) -> None:
         """Create the folder, adding a suffix to the ID if it is taken. Raises ResultsError."""
         self._is_discarded = False
+        self._lock = threading.RLock()
         self.on_restored: Callable[[], None] = lambda: None
         """Called when `restore` has had to make the folder again."""
         parent = output_dir / RUNS_FOLDER
@@ -52,11 +54,22 @@ class RunFolder:
     def update(self, **changes: Any) -> None:
         """Change manifest fields atomically, preserving a label that the user set meanwhile. Raises ResultsError."""
         self.restore()
-        with contextlib.suppress(ResultsError):
-            changes = {"label": read_manifest(self.path).label, **changes}
-        changed = msgspec.structs.replace(self.manifest, **changes)
-        write_manifest(self.path, changed)
-        self.manifest = changed
+        with self._lock:
+            with contextlib.suppress(ResultsError):
+                changes = {"label": read_manifest(self.path).label, **changes}
+            changed = msgspec.structs.replace(self.manifest, **changes)
+            write_manifest(self.path, changed)
+            self.manifest = changed
+
+    def amend(self, **changes: Any) -> None:
+        """Change manifest fields without touching the disk during the run, whose end writes them. A run that has ended
+        is written at once, unless somebody has removed it. Raises ResultsError."""
+        with self._lock:
+            before = self.manifest
+            self.manifest = msgspec.structs.replace(before, **changes)
+            has_ended = before.complete or before.ended is not None
+            if self.manifest != before and has_ended and (self.path / FILE_NAME).exists():
+                self.update()
 
     def restore(self) -> Path:
         """Return the folder's path, and make the folder again if somebody has removed it during the run. A run that was

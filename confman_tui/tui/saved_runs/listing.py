@@ -28,6 +28,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
 from confman_tui.core.tiers import DEFAULT_TIER
+from confman_tui.results.comparison.code_change import commit_name
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.run_kind import RunKind
@@ -472,5 +473,5 @@ def _setup_texts(run: Manifest) -> list[str]:
         pieces.append(f"run {run.repeat} of {run.repeats}")
     if run.entries_before is not None:
         pieces.append(f"{numbers.count(run.entries_before)} keys at start")
-    pieces.append(f"{run.git_branch} {run.git_commit[:7]}".strip())
+    pieces.append(f"{run.git_branch} {commit_name(run) or ''}".strip())
     return pieces

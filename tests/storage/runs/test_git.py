@@ -1,88 +1,79 @@
-"""The commit that a folder is at, against git itself where it is there, and from repositories of all forms."""
+"""What git says of the working directory."""
 
-import shutil
-import subprocess
+import os
+import threading
 from pathlib import Path
 
 import pytest
 
-from confman_tui.storage.runs.process_info import commit_of
+from confman_tui.storage.runs.git import Git, is_in_repository
+from tests.support.repositories import commit_all, git
 
-COMMIT, OTHER = "a" * 40, "b" * 64
 
-
-def _repository(folder, head, **files):
-    git = folder / ".git"
-    for name, text in {"HEAD": head, **files}.items():
-        path = git / name.replace("__", "-")
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
+@pytest.fixture
+def root(tmp_path, monkeypatch):
+    folder = tmp_path.resolve() / "a repository"
+    for name in ("src/Program.cs", "src/out[1]/summary.json", "runs/one/run.json"):
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text("first")
+    commit_all(folder)
+    monkeypatch.chdir(folder / "src")
     return folder
 
 
-def _loose(folder, ref, text):
-    path = folder / ".git" / ref
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text)
+def test_the_commit_and_the_branch(root):
+    commit = git(root, "rev-parse", "HEAD")
+    assert is_in_repository()
+    assert Git().checkout() == (root, commit, "main")
+    git(root, "checkout", "-q", "--detach")
+    assert Git().checkout() == (root, commit, "")
 
 
-@pytest.mark.skipif(shutil.which("git") is None, reason="git is not installed")
-def test_as_git_says_it(tmp_path):
-    def git(*words, where=tmp_path):
-        line = ["git", "-c", "user.name=a", "-c", "user.email=a@b", *words]
-        return subprocess.run(line, cwd=where, capture_output=True, text=True, check=True).stdout.strip()
-
-    git("init", "-q", "-b", "main")
-    assert commit_of(tmp_path) == ("", "main")
-    git("commit", "-q", "--allow-empty", "-m", "one")
-    below = tmp_path / "a" / "b"
-    below.mkdir(parents=True)
-    first = git("rev-parse", "HEAD")
-    assert commit_of(below) == (first, "main")
-    git("pack-refs", "--all")
-    assert commit_of(below) == (first, "main")
-    git("worktree", "add", "-q", "-b", "side/way", "tree")
-    git("commit", "-q", "--allow-empty", "-m", "two", where=tmp_path / "tree")
-    assert commit_of(tmp_path / "tree") == (git("rev-parse", "side/way"), "side/way")
-    git("checkout", "-q", "--detach", "side/way~")
-    assert commit_of(tmp_path) == (first, "")
-
-
-def test_a_folder_without_a_repository(tmp_path):
-    (tmp_path / ".git").mkdir()
-    assert commit_of(tmp_path) == commit_of(Path("/")) or commit_of(tmp_path) == ("", "")
-
-
-def test_a_long_id(tmp_path):
-    folder = _repository(tmp_path, "ref: refs/heads/main\n")
-    _loose(folder, "refs/heads/main", OTHER + "\n")
-    assert commit_of(folder) == (OTHER, "main")
+def test_there_is_no_commit_in_a_new_repository_or_without_git(root, monkeypatch):
+    with monkeypatch.context() as patched:
+        patched.setenv("PATH", str(root))
+        assert Git().checkout() is None
+    git(root / "src", "init", "-q")
+    assert Git().checkout() is None
 
 
 @pytest.mark.parametrize(
-    "head",
+    ("written", "output_dir", "is_edited"),
     [
-        "",
-        "rubbish",
-        "ref: refs/../../../etc/passwd",
-        "ref: /etc/passwd",
-        "\x00" * 50,
-        "ref: refs/heads/" + "x" * 5000,
-        COMMIT[:-1],
+        ("src/Program.cs", "out[1]", True),
+        ("runs/one/run.json", "out[1]", True),
+        ("src/Program.cs", ".", True),
+        ("src/Program.cs", "..", True),
+        ("src/Program.cs", "../../elsewhere", True),
+        ("src/out[1]/summary.json", "out[1]", False),
+        ("runs/one/run.json", "..", False),
+        ("src/node.log", "out[1]", False),
     ],
 )
-def test_a_head_that_says_nothing(tmp_path, head):
-    assert commit_of(_repository(tmp_path, head))[0] == ""
+def test_only_a_tracked_file_outside_our_results_is_an_edit(root, written, output_dir, is_edited):
+    (root / written).write_text("second")
+    assert Git().is_edited(root, Path(output_dir)) is is_edited
 
 
-def test_heads_in_a_circle(tmp_path):
-    folder = _repository(tmp_path, "ref: refs/heads/a")
-    _loose(folder, "refs/heads/a", "ref: refs/heads/b")
-    _loose(folder, "refs/heads/b", "ref: refs/heads/a")
-    assert commit_of(folder) == ("", "")
+def test_the_index_is_not_written(root):
+    os.utime(root / "src/Program.cs", (1, 1))  # a plain `git status` would note the new time there
+    index = (root / ".git/index").read_bytes()
+    assert Git().is_edited(root, Path("results")) is False
+    assert (root / ".git/index").read_bytes() == index
 
 
-def test_files_that_are_no_text(tmp_path):
-    folder = _repository(tmp_path, "ref: refs/heads/a")
-    (folder / ".git" / "packed-refs").write_bytes(b"\xff\xfe" * 100)
-    assert commit_of(folder) == ("", "")
+def test_a_git_that_hangs_is_ended(tmp_path, monkeypatch):
+    os.mkfifo(started := tmp_path / "started")
+    (tmp_path / "git").write_text(f"#!/bin/sh\necho $$ > '{started}'\nexec /bin/sleep 600\n")
+    (tmp_path / "git").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    asked = Git()
+    answers = []
+    thread = threading.Thread(target=lambda: answers.append(asked.checkout()))
+    thread.start()
+    pid = int(started.read_text())
+    asked.cancel()
+    thread.join()
+    assert answers == [None]
+    with pytest.raises(ProcessLookupError):
+        os.kill(pid, 0)

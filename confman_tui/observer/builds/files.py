@@ -1,6 +1,6 @@
-"""Finds the files that make up what a side of an experiment runs, and notices when one of them changes.
+"""Finds the files that make up what a node or a side of an experiment runs, and notices when one of them changes.
 
-A side's program may be a wrapper script, or have its code in libraries beside it. So `program_files` starts at the
+A program may be a wrapper script, or have its code in libraries beside it. So `program_files` starts at the
 program, and follows every word in a script that names a file with code. `FileDigests` hashes the files.
 """
 
@@ -19,11 +19,19 @@ from confman_tui.systems.launch import SHELLS
 _OUTPUT_SUFFIXES = frozenset((".log", ".out", ".pid", ".lock", ".pyc"))
 """Files that nodes write, and that are no part of a build."""
 _SCRIPT_SUFFIXES = frozenset((".py", ".sh", ".js", ".mjs", ".rb", ".pl"))
-_CODE_SUFFIXES = _SCRIPT_SUFFIXES | {".jar", ".class", ".dll", ".so", ".dylib"}
+CODE_SUFFIXES = _SCRIPT_SUFFIXES | {".jar", ".class", ".dll", ".so", ".dylib"}
 _MODULE_ENDINGS = (".py", "/__init__.py", ".js", ".rb")
 _MAX_FOLLOWED_FILES = 50
 """A script in /usr/bin names many of its neighbours."""
 _MAX_SCRIPT_BYTES = 64 * 1024
+INTERPRETER = re.compile(
+    r"(python|pypy|java|node|deno|bun|ruby|perl|php|lua|luajit|dotnet|mono|erl|beam\.smp)[\d.]*t?", re.IGNORECASE
+)
+"""The file name of an interpreter, such as ``python3.12`` or, on macOS, ``Python``."""
+_PLACE_IN_PYTHON = re.compile(
+    r"__(file|spec|loader|path|import)__|sys\.path|argv(?!\[[1-9])|/proc/|\b(inspect|importlib|pkgutil|runpy)\b"
+)
+"""A sign that a script finds files by its own path, as in ``load(Path(__file__).parent)``. ``sys.argv[1]`` is none."""
 
 
 def short_hash(value: object) -> str:
@@ -50,7 +58,7 @@ def is_code(path: Path) -> bool:
     """Return whether the path is a script, a library or an executable file."""
     if not is_input_file(path):
         return False
-    return path.suffix in _CODE_SUFFIXES or ".so." in path.name or os.access(path, os.X_OK)
+    return path.suffix in CODE_SUFFIXES or ".so." in path.name or os.access(path, os.X_OK)
 
 
 def script_text(file: Path) -> str:
@@ -126,11 +134,27 @@ def program_files(program: Path) -> list[Path]:
     return files
 
 
+def is_cut(script: Path, text: str) -> bool:
+    """Return whether ``text`` is only the beginning of the script."""
+    return 0 < len(os.fsencode(text)) < script.stat().st_size
+
+
+def is_plain_python(file: Path) -> bool:
+    """Return whether a file is a Python script that, like its modules, uses no file's place and no local package."""
+    if file.suffix != ".py" and "python" not in script_text(file).partition("\n")[0]:
+        return False
+    for used in program_files(file.resolve()):
+        text = script_text(used)
+        if used.name == "__init__.py" or is_cut(used, text) or _PLACE_IN_PYTHON.search(text):
+            return False
+    return True
+
+
 class FileDigests:
     """Hashes files and folders. A file is read again only if the system says that it has changed."""
 
-    def __init__(self, output_dir: Path) -> None:
-        self._output_dir = output_dir.resolve()
+    def __init__(self, output_dir: Path | None = None) -> None:
+        self._output_dir = output_dir and output_dir.resolve()
         self._digest_by_version: dict[tuple[int, ...], str] = {}
 
     def of(self, paths: Iterable[Path]) -> dict[Path, str]:

@@ -1,0 +1,1 @@
+"""Identifies the code that nodes run, by the contents of its files."""
