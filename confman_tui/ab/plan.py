@@ -16,7 +16,6 @@ from pathlib import Path
 from statistics import fmean
 from typing import NamedTuple
 
-from confman_tui.ab.build_files import FileDigests
 from confman_tui.ab.fingerprint import SideIdentity, differences_between, fingerprints_of
 from confman_tui.ab.model import SIDES, Experiment, MeasuredLoad, SideName
 from confman_tui.ab.words import differences_text, warmup_text
@@ -26,6 +25,7 @@ from confman_tui.core.secret import hide_in_own_text
 from confman_tui.core.sizes import KB
 from confman_tui.core.text.numbers import estimated_time
 from confman_tui.core.text.secret_forms import shown_variable
+from confman_tui.observer.builds.files import FileDigests
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.settings import ResolvedSettings, Settings, resolve
 from confman_tui.settings.command_table import AB, BENCH, COMMANDS, DRILL

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import os
 import re
 from pathlib import Path
 
@@ -16,7 +17,9 @@ from confman_tui.commands.compared_suites import (
     overview_of_last_suite,
 )
 from confman_tui.core.errors import EXIT_DATA_LOSS
+from confman_tui.core.machine.processes import identity_of
 from confman_tui.core.text.numbers import milliseconds
+from confman_tui.observer.reader_messages import NodeBuild
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.tables.terminal import PLAIN
@@ -34,6 +37,7 @@ from confman_tui.tui.saved_runs.listing import RunMarker
 from confman_tui.tui.saved_runs.reading import list_runs
 from confman_tui.tui.saved_runs.row_marks import find_marks
 from tests.support.lying_servers import WritesOfTheRun
+from tests.support.repositories import commit_all
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.session import open_session, request_scenarios, run_command
@@ -349,19 +353,15 @@ async def test_compare_alone_marks_a_row_that_a_suite_lacks_and_exits_by_the_ver
 
 
 async def test_each_suite_is_listed_with_its_own_commit_and_the_p50_of_its_reads(store, capsys):
-    def check_out(commit):
-        Path(".git").mkdir(exist_ok=True)
-        Path(".git/HEAD").write_text(commit)
-
-    check_out("a" * 40)
+    first = commit_all(Path())
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         await request_scenarios(*opened, ("read-1u", "read-10u"))
-        check_out("b" * 40)
+        second = commit_all(Path())
         one_user, _ = await request_scenarios(*opened, ("read-1u", "read-10u"))
-    assert [run.git_commit[0] for run in store.runs()] == list("bbaa")
+    assert [run.git_commit for run in store.runs()] == [second, second, first, first]
     listed = command(capsys, "runs")[1]
     p50 = milliseconds(one_user.outcome.p50_us)
-    assert re.search(rf"(?m)^{latest_suite(store).id} +b{{7}} .* - +r {p50} +- ", listed), listed
+    assert re.search(rf"(?m)^{latest_suite(store).id} +{second[:7]} .* - +r {p50} +- ", listed), listed
     assert listed.splitlines()[-1] == "a suite's p50: r is read-1u"
 
 
@@ -387,3 +387,15 @@ async def test_a_run_saves_the_role_of_the_only_node_that_it_read_from(store, fl
     del as_in_early_version["read_role"]
     run.path("summary.json").write_text(json.dumps(as_in_early_version))
     assert run.result().read_role == role
+
+
+async def test_a_comparison_names_the_builds_of_nodes_that_were_restarted_between_two_suites(store, capsys):
+    process = {"pid": os.getpid(), "identity": identity_of(os.getpid()), "is_complete": True, "is_outdated": False}
+    async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
+        connection = opened[0].cluster
+        for content_hash in ("3f9a21aa", "c07d4ebb"):
+            build = NodeBuild(started=opened[0].clock(), hash=content_hash, **process)
+            connection.node_reader.builds |= dict.fromkeys(connection.nodes, build)
+            await request_scenarios(*opened, ("read-1u", "read-10u"))
+    for flags in ("", " --markdown", " --json"):
+        assert re.search(r"build 3f9a21 (→|\\u2192) c07d4e", command(capsys, f"compare{flags}")[1])

@@ -24,6 +24,7 @@ from confman_tui.presentation.tables import comparison_notes
 from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.answer import band_edge_text, overall_answer
+from confman_tui.results.comparison.code_change import code_text
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.metrics import CLIENT_STALL
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, UncomparedRows
@@ -82,7 +83,7 @@ def comparison_page(
 def intro_lines(comparisons: Sequence[RunComparison], experiment_key: str = "") -> tuple[str, ...]:
     """Return what follows the answer: what differed, the leading notes and, without a verdict, how large a change the
     runs could show. ``experiment_key`` is the key that starts ``ab``, where there is one."""
-    lines = [comparison_notes.differences_text(comparisons)]
+    lines = [code_text(comparisons), comparison_notes.differences_text(comparisons)]
     sensitivity = "" if _has_verdict(comparisons) else sensitivity_text(comparisons)
     lines += comparison_notes.leading_notes(comparisons)
     if sensitivity:

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
+from confman_tui.results.comparison.code_change import IN_CODE_TEXT
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
 from confman_tui.results.comparison.metrics import SPEED_METRIC_NAMES
 from confman_tui.results.comparison.model import (
@@ -102,7 +103,7 @@ def differences_text(comparisons: Sequence[RunComparison]) -> str:
     texts = []
     for comparison in comparisons:
         for kind, name, old, new in differing_properties(comparison.old.manifests, comparison.new.manifests):
-            if kind in (DifferenceKind.CLUSTER, DifferenceKind.BUILD):
+            if kind in (DifferenceKind.CLUSTER, DifferenceKind.BUILD) and name not in IN_CODE_TEXT:
                 before = old.removesuffix(" ms") if new.endswith(" ms") else old
                 texts.append(f"{name} {before} → {new}")
     return f"what differed: {'; '.join(dict.fromkeys(texts))}" if texts else ""

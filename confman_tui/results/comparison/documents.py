@@ -7,6 +7,7 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.results.comparison.answer import overall_answer
+from confman_tui.results.comparison.code_change import code_text, is_same_build
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
 from confman_tui.results.comparison.text import more_failures_text, overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
@@ -42,6 +43,8 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "new": _side_json(comparison.new),
         "not_comparable": list(comparison.not_comparable),
         "experiment": list(comparison.cluster_differences),
+        "code": code_text([comparison]),
+        "same_build": is_same_build(comparison.old.manifests, comparison.new.manifests),
         "summary": summary_line(comparison),
         "worse": [row.metric.name for row in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
         "better": [row.metric.name for row in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],

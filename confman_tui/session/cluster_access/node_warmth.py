@@ -14,7 +14,8 @@ from pathlib import Path
 
 from confman_tui.core.clock import Clock
 from confman_tui.observer.scraper import CommitCounts
-from confman_tui.results.comparison.new_nodes import KINDS_WITH_LOAD, NEW_FOR_S, WARM_AFTER_COMMITS, load_s
+from confman_tui.results.comparison.new_nodes import KINDS_WITH_LOAD, NEW_FOR_S, load_s
+from confman_tui.results.comparison.warm_sides import WARM_AFTER_COMMITS
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import without_copies
 from confman_tui.results.warmth import Warmth

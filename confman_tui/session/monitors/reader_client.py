@@ -23,7 +23,14 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.secret import known_secrets
 from confman_tui.observer.client import MIN_RESTART_INTERVAL_S
-from confman_tui.observer.reader_messages import EventsRead, NodeReading, ReaderCommand, ReaderOptions, SourcesRead
+from confman_tui.observer.reader_messages import (
+    EventsRead,
+    NodeBuild,
+    NodeReading,
+    ReaderCommand,
+    ReaderOptions,
+    SourcesRead,
+)
 from confman_tui.session.events import Level, NodesSampled, NoticeGiven, RaftEventsLogged, Sink, UnsavedLinesRead
 from confman_tui.session.monitors.report_gaps import ReportGaps
 
@@ -42,6 +49,8 @@ class ReaderClient:
         self.on_errors: Callable[[Sequence[LoggedError], bool], None] = lambda errors, may_quote: None
         """Also gets whether their text may be printed and saved."""
         self.was_started = False
+        self.builds: dict[str, NodeBuild] = {}
+        """The build of each node's latest process that was examined."""
         self._emit = emit
         self._clock = clock
         self._start_child = start_child
@@ -142,6 +151,7 @@ class ReaderClient:
 
     def _on_reading(self, reading: NodeReading) -> None:
         self._gaps.record_report(reading.at)
+        self.builds |= reading.builds
         if self._saves_lines:
             self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines, reading.snapshots))
         else:

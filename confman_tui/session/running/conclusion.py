@@ -96,6 +96,7 @@ async def verify_and_build_result(
     findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, history.started)
     findings += _findings_from_logs(cluster, run)
+    await session.final_checks.compute(run.snapshots.add_writes, log)
 
     # If somebody else has removed our keys, the cluster is not to blame for their loss.
     if await claim.excuses(findings):

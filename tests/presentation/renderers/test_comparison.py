@@ -64,7 +64,7 @@ def test_the_page_has_verdict_bars_table_graphs_and_differences_in_this_order(tm
     assert report(tmp_path, "before..after") == f"report: {tmp_path / 'report.html'}"
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert in_order(page, "✗ worse: ", 'class="bars"', "throughput req/s", "Throughput by run", "What differed")
-    assert in_order(page, "fsync", "bbbbbbbbbb", "What differed")
+    assert in_order(page, "commit aaaaaaa → bbbbbbb", "fsync", "What differed")
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert text == report(tmp_path, "before", "after", "--format", "markdown")
     shown, _, folded = text.partition("<details><summary>Details</summary>\n\n")
