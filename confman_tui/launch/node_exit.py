@@ -15,7 +15,8 @@ from confman_tui.core.machine import disk
 from confman_tui.core.machine.disk import DamagedError
 from confman_tui.core.node_log import LOG_FILE, LogLevel
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import is_exception, is_stack_frame, level_of, message_of, printable, time_of
+from confman_tui.core.text.log_lines import is_exception, level_of, message_of, printable, time_of
+from confman_tui.core.text.stack_traces import without_frames
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_DISK
 
 _LOG_TAIL_BYTES = 1024 * 1024
@@ -104,9 +105,8 @@ def _messages(lines: list[str]) -> list[str]:
     complaints = [line for line in lines[usage_at + 1 :] if _is_logged(line)]
     is_explained = complaints or any(_NAMES_A_MISTAKE.search(line) for line in lines[:usage_at][-2:])
     messages: list[str] = []
-    for line in (*lines[: usage_at if is_explained else usage_at + 1], *complaints):
-        # Go lists several errors as "* invalid key x" after a tab, which looks like a stack frame.
-        if _HINT.match(line) or (is_stack_frame(line) and not line.startswith("\t* ")):
+    for line in without_frames((*lines[: usage_at if is_explained else usage_at + 1], *complaints)):
+        if _HINT.match(line):
             continue
         if (
             messages

@@ -140,6 +140,12 @@ def test_a_habit_that_does_not_work_is_named(tmp_path, command, script, said):
         ("3:04PM PNC no disk\n3:04PM INF stopped\n", "no disk"),
         ("2026-01-01T00:00:00.000Z\tfatal\tno disk\n2026-01-01T00:00:00.000Z\tinfo\tstopped\n", "no disk"),
         ("Jan  2 15:04:05.000 ERR no disk\nJan  2 15:04:05.000 INF stopped\n", "no disk; its last line: stopped"),
+        ("opening\nOSError(28, 'No space')\n", "OSError(28, 'No space')"),
+        ("opening\nErr(NoSpace)\nstack backtrace:\n   0: rust_begin_unwind\n   1: main\n", "Err(NoSpace)"),
+        (
+            "Error: no start\n\nCaused by:\n    0: no log\n    1: full\n\nStack backtrace:\n   0: main\n",
+            "Error: no start; its last line: 1: full",
+        ),
         ("usage: 3 of 4 GB\nopening\nFATAL no space\n", "FATAL no space"),
     ],
 )

@@ -60,6 +60,21 @@ def test_other_formats(tmp_path, text, level, age_s):
     assert tail.read(NOW) == [NodeLogLine(NOW - age_s, "a", level, text)]
 
 
+@pytest.mark.parametrize(
+    ("text", "levels"),
+    [
+        ("DEBUG applying\nOSError(28, 'No space')\n", ["DEBUG", "WARNING"]),
+        ("DEBUG applying\nErr(NoSpace)\n", ["DEBUG", "WARNING"]),
+        ("DEBUG stacks\nmain.NewError(0x1)\n", ["DEBUG", "DEBUG"]),
+        ("Error: no start\n\nCaused by:\n    0: no log\n", ["ERROR"] * 3),
+        ("ERROR no start\nCaused by: java.io.IOException: full\n", ["ERROR"] * 2),
+    ],
+)
+def test_an_error_or_its_cause_has_a_level_at_which_it_is_shown(tmp_path, text, levels):
+    (tmp_path / "log").write_text(text)
+    assert [line.level.name for line in LogTail("a", tmp_path / "log", ()).read(1.0)] == levels
+
+
 def test_a_secret_is_hidden_even_if_it_is_written_in_parts_or_coloured(tmp_path):
     remember(["hunter22", ""])
     tail = LogTail("a", log := tmp_path / "node.log", ())

@@ -79,11 +79,14 @@ ZONE_STEP_S = 900.0
 """Time zones differ by multiples of this."""
 _LOGGER_NAME = re.compile(r"^[\w./]+: ")
 _EXCEPTION = re.compile(
-    r"(Unhandled exception\. |Exception in thread .*? )?[\w.`+]*(Exception|Error)\b( \(\w+\))?(:|$)"
+    r"(Unhandled exception\. |Exception in thread .*? )?[\w.`+]*(Exception|Error)\b( \(\w+\)| \[\w+\])?(:|$)"
+    r"|(Err|[\w.]*(Exception|Error))\((?![{.]|0x)"
 )
-"""Such as ``KeyError: 'term'`` or ``Unhandled exception. System.OutOfMemoryException: no``."""
-_STACK_FRAME = re.compile(
+"""Such as ``KeyError: 'term'``, ``Unhandled exception. System.OutOfMemoryException: no``, ``OSError(28, 'No space')``
+or Rust's ``Err(NoSpace)``, but not Go's frame ``main.NewError(0x1)``."""
+_PART_OF_TRACE = re.compile(
     r"\s+(at |File \"|--- |\.\.\. \d+ more|\d+: )|\t|goroutine \d|created by |\[signal |Traceback \(|[\w./*()-]+\(.*\)$"
+    r"|Caused by:$|[Ss]tack backtrace:$"
 )
 """Such as ``   at System.Net.Socket.ConnectAsync()``, ``goroutine 1 [running]:``, or any line after a tab."""
 _CONTROL_CHARACTERS = re.compile(r"\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0a-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e]")
@@ -151,18 +154,21 @@ def whole_zones_s(difference_s: float) -> float:
 
 
 def is_exception(line: str) -> bool:
-    """Return whether a line begins with the name of an exception of .NET, Java or Python."""
+    """Return whether a line begins with an exception of .NET, Java, Node.js or Python, or with Rust's ``Err``."""
     return _EXCEPTION.match(line) is not None
 
 
-def is_stack_frame(line: str) -> bool:
-    """Return whether a line belongs to a stack trace of .NET, Go, Java, Python or Rust."""
-    return _STACK_FRAME.match(line) is not None
+def is_part_of_trace(line: str) -> bool:
+    """Return whether a line looks like a part of a stack trace or of a list of causes, and so states no level.
+
+    It may still say what went wrong: only `stack_traces.find_frames` tells which lines can be left out.
+    """
+    return _PART_OF_TRACE.match(line) is not None
 
 
 def continues_message(line: str) -> bool:
     """Return whether a line belongs to the message before it, as an exception and its stack trace do."""
-    if is_stack_frame(line) or is_exception(line):
+    if is_part_of_trace(line) or is_exception(line):
         return True
     return line.startswith((" ", "--- ", "Caused by: ")) and level_of(line) is None
 

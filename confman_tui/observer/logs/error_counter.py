@@ -11,8 +11,8 @@ from msgspec import structs
 from confman_tui.cluster.node_logs import LoggedError, NodeLogLine
 from confman_tui.core.node_log import LogLevel
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import continues_message, is_stack_frame
-from confman_tui.observer.logs.new_messages import MAX_JOINED_LINES, text_of_message
+from confman_tui.core.text.log_lines import continues_message
+from confman_tui.observer.logs.new_messages import text_of_message, texts_without_frames
 
 MAX_ERRORS_PER_NODE = 50
 """How many different errors are counted between two calls of `ErrorCounter.take`."""
@@ -34,7 +34,7 @@ class ErrorCounter:
         first = message[0]
         if first.level < LogLevel.ERROR or first.may_be_old or continues_message(first.text):
             return
-        whole = " ".join(line.text for line in message[:MAX_JOINED_LINES] if not is_stack_frame(line.text))
+        whole = " ".join(texts_without_frames(message))
         pattern = zlib.crc32(_SEVERAL_NUMBERS.sub("0", _WORD_WITH_NUMBER.sub("0", whole)).encode())
         errors = self._errors.setdefault(first.node, {})
         if (known := errors.get(pattern)) is not None:

@@ -12,7 +12,7 @@ from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import (
     continues_message,
     is_exception,
-    is_stack_frame,
+    is_part_of_trace,
     level_of,
     printable,
     without_collector_prefix,
@@ -90,10 +90,10 @@ class LineSplitter:
                 yield UndatedLine(text, collected.rstrip()[:MAX_LINE_CHARS], self._level, marked)
 
     def _level_of(self, text: str) -> LogLevel:
-        if is_stack_frame(text):
-            return self._level
+        if is_part_of_trace(text):
+            return max(self._level, LogLevel.WARNING) if is_exception(text) else self._level
         if (stated := level_of(text)) is not None:
             return stated
         if is_exception(text):
             return max(self._level, LogLevel.WARNING)
-        return self._level if text[0].isspace() else LogLevel.INFO
+        return self._level if text[0].isspace() or text.startswith("Caused by: ") else LogLevel.INFO

@@ -13,7 +13,8 @@ from collections.abc import Sequence
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.node_log import LogLevel
 from confman_tui.core.secret import hide
-from confman_tui.core.text.log_lines import is_stack_frame, message_of
+from confman_tui.core.text.log_lines import message_of
+from confman_tui.core.text.stack_traces import without_frames
 from confman_tui.elections.events import NewMessage, UnusualLine
 from confman_tui.elections.raft_logs.reader import MAX_EVENT_LINE_CHARS
 from confman_tui.systems.builtin.confman import FAILED_REQUEST_LOG_PATTERN
@@ -24,7 +25,7 @@ MIN_PAUSE_S = 3.0
 MAX_PER_S = 5
 """For each node and level."""
 _MAX_REMEMBERED = 5_000
-MAX_JOINED_LINES = 4
+_MAX_JOINED_LINES = 4
 _PATTERN_WORDS = 6
 # Matches: level=warning msg="slow put" key=apple
 _LOGFMT_MESSAGE = re.compile(r'(?:time|ts|level)=.*? msg="([^"]*)"')
@@ -68,7 +69,7 @@ class NewMessages:
         words, as in "panic: no room for the vote".
         """
         first = message[0]
-        if first.level < LogLevel.INFO or is_stack_frame(first.text):
+        if first.level < LogLevel.INFO or not without_frames([first.text]):
             return
         pattern = self._pattern_of(message)
         previous_at = self._last_logged.pop((first.node, pattern), None)
@@ -110,7 +111,13 @@ class NewMessages:
 
 def text_of_message(message: Sequence[NodeLogLine]) -> str:
     """Return the message without time, level and stack trace, but with the exception that follows it."""
-    first, *others = (line.text for line in message[:MAX_JOINED_LINES])
+    first, *others = texts_without_frames(message)
     found = _LOGFMT_MESSAGE.match(first)
     start = found[1] + first[found.end() :] if found else message_of(first)
-    return " ".join([start, *(text.strip() for text in others if not is_stack_frame(text))])
+    return " ".join([start, *(text.strip() for text in others)])
+
+
+def texts_without_frames(message: Sequence[NodeLogLine]) -> list[str]:
+    """Return the message's first line, and those of the next few that are no stack frames."""
+    first, *others = (line.text for line in message[:_MAX_JOINED_LINES])
+    return [first, *without_frames(others)]
