@@ -55,6 +55,52 @@ JAVA_AND_RUST = """\
 -\t... 5 more
 +    0: failed to open the log
 -   1: core::panicking::panic_fmt"""
+LIKE_FRAMES = """\
++OSError(28, 'No space left on device')
++TimeoutError()
++grpc.RpcError()
++Err(Os { code: 28, kind: StorageFull })
++Err(NoSpace)
++Some(Timeout)
++raft.commit(28)
++fsync(3) failed (EIO)
++      at least two voters must respond
++  File "wal/0.db" is missing
++  --- the disk is full
++\t127.0.0.1:2380 refused the connection
++\tdb.example.com:5432
++goroutine 7 holds the lock
++created by an older version"""
+ANYHOW = """\
++Error: the node can't start
++Caused by:
++    0: timeout
++    1: openraft::StorageError: no space
++    2: raft::Stopped
++       at 10.0.0.1 (the leader)
+-Stack backtrace:
+-   0: anyhow::error::<impl core::convert::From<E> for anyhow::Error>::from
+-             at ./src/error.rs:565:25
+-   1: rust_begin_unwind
+-  17: main
+-  18: <unknown>
++note: Some details are omitted"""
+JAVA = """\
++java.lang.IllegalStateException: closed
+-\tat java.base/java.lang.Thread.run(Thread.java:833)
++\tSuppressed: java.io.IOException: flush failed
+-\t\tat org.apache.ratis.Log.close(Log.java:40)
++\tCaused by: java.io.IOException: No space
+-\t... 12 common frames omitted"""
+NODE = """\
++Error: can't append
+-    at async Log.append (/src/log.js:3:9)
+-    at new Raft (/src/raft.js:1:2)
+-    at node:internal/main/run_main_module:28:49 {
++  [cause]: Error: ENOSPC: no space left on device, write
+-      at writeSync (node:fs:933:3)
++    errno: -28,"""
+SAMPLES = [DOTNET, GO, ZAP, VAULT, PYTHON, JAVA_AND_RUST, LIKE_FRAMES, ANYHOW, JAVA, NODE]
 
 
 def line(at, text, node="a", **fields):
@@ -70,7 +116,7 @@ def shown(lines, *arguments, **keywords):
     return [f"{row.count_text} {row.line.text}".removeprefix(" ") for row in rows]
 
 
-@pytest.mark.parametrize("sample", [DOTNET, GO, ZAP, VAULT, PYTHON, JAVA_AND_RUST], ids=range(6))
+@pytest.mark.parametrize("sample", SAMPLES, ids=range(len(SAMPLES)))
 def test_stack_frames_are_hidden_and_what_went_wrong_stays(sample):
     marked_texts = sample.split("\n")
     rows = folded_rows([line(0.0, text[1:]) for text in marked_texts])
@@ -165,3 +211,30 @@ def test_a_row_has_what_the_line_says_up_to_its_last_cell(text, expected):
 @pytest.mark.parametrize("width", [-1, 0, 1, 7])
 def test_wide_characters_stay_within_the_row(width):
     assert cell_len(short_message("磁盘已满" * 9, width)) <= max(width, 0)
+
+
+def test_a_message_of_several_lines_is_folded_although_its_duration_differs_and_has_the_longest():
+    lines = []
+    for at, took in enumerate(("13ms", "120ms", "7ms")):
+        first = f"[2026-12-31T03:52:0{at}.193Z WRN] Barrier: failed after {took} for key-5s"
+        lines += [line(at, first), line(at, "IOError: reset"), line(at, "Object name: 'Stream'.")]
+        lines.append(line(at + 0.5, f"term {at}"))
+    assert [row_text(row, 80) for row in folded_rows(lines)] == [
+        "warning ×3 failed after up to 120ms for key-5s",
+        "  IOError: reset",
+        "  Object name: 'Stream'.",
+        *(f"warning term {at}" for at in range(3)),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [("took 900ms", "took 2s"), ("lost key-5s", "lost key-6s"), ("term 5 stopped", "term 6 stopped")],
+)
+def test_messages_of_several_lines_with_another_unit_key_or_term_are_not_folded(first, second):
+    lines = [line(0.0, first), line(0.0, "IOError: reset"), line(1.0, second), line(1.0, "IOError: reset")]
+    assert shown(lines) == [first, "IOError: reset", second, "IOError: reset"]
+
+
+def test_single_lines_with_another_duration_are_not_folded():
+    assert shown(one_each_second("fsync took 3ms", "fsync took 900ms")) == ["fsync took 3ms", "fsync took 900ms"]

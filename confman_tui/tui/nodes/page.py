@@ -26,6 +26,7 @@ from confman_tui.tui.nodes.grid_values import NodeValues
 from confman_tui.tui.nodes.snapshots import snapshots_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.log_rows import folded_rows, last_rows
+from confman_tui.tui.state.poll_warnings import poll_warnings_text, without_poll_warnings
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import clean, fit, pad, wrap
 from confman_tui.tui.time_series.nodes import MAX_LAST_LINES
@@ -221,8 +222,12 @@ class NodePage:
         theme = self._theme
         lines = self._frame.history.inside_nodes.last_lines(self._node)
         has_gaps = self._state.node_log.dropped > 0
-        log_rows = folded_rows(lines, lacks_start=len(lines) == MAX_LAST_LINES, has_gaps=has_gaps)
-        if not log_rows:
+        others, poll_warnings = without_poll_warnings(lines)
+        log_rows = folded_rows(others, lacks_start=len(lines) == MAX_LAST_LINES, has_gaps=has_gaps)
+        if poll_warnings:
+            rows -= 1
+            yield Content.assemble((f"hidden: {poll_warnings_text(poll_warnings)}", theme.dim))
+        elif not log_rows:
             yield from self._note(self._state.why_no_log(self._node) or self._nothing_yet())
         for row in last_rows(log_rows, rows):
             line = row.line

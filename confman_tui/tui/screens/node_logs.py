@@ -22,7 +22,10 @@ from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
+from confman_tui.tui.screens.log_message import LogMessageDialog
+from confman_tui.tui.state.log_messages import message_with
 from confman_tui.tui.state.log_rows import LogRow, folded_rows, unfolded_rows
+from confman_tui.tui.state.poll_warnings import poll_warnings_text, without_poll_warnings
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, wrap
 from confman_tui.tui.widgets.lines import Lines
@@ -32,7 +35,7 @@ from confman_tui.tui.widgets.search_field import SearchField
 REDRAW_INTERVAL_S = 0.25
 _FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
 """Each filter's name, and the lowest `NodeLogLine.rank` that it shows. The first shows the log as it is, with stack
-frames and each repeat."""
+frames, each repeat, and the warnings that our own polls cause."""
 _MAX_CHOSEN_ROWS = 3
 _MAX_NOTE_ROWS = 3
 _SAME_LINE_S = 1.0
@@ -52,10 +55,13 @@ class _LogLines(Lines):
         self.first_visible = 0
         self.why_missing = ""
         """Why some nodes' lines are not here."""
+        self.poll_warnings_note = ""
 
     def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         note = [Content.assemble((text, theme.warn)) for text in wrap(clean(self.why_missing), width, _MAX_NOTE_ROWS)]
         note = note if self.why_missing and height > len(note) + _MAX_CHOSEN_ROWS else []
+        if self.poll_warnings_note:
+            note.insert(0, Content.assemble((self.poll_warnings_note, theme.dim)))
         shown = self._log_rows(width, height - len(note), theme)
         return [*shown, *[Content("")] * (height - len(note) - len(shown)), *note] if note else shown
 
@@ -91,7 +97,7 @@ class _LogLines(Lines):
 
 def _whole_text(row: LogRow) -> str:
     """Return the line as it was logged. Its repeats come first, since the end of a long line may be cut."""
-    return f"[{row.repeats_text}] {row.line.text}" if row.repeats_text else row.line.text
+    return f"[{row.repeats_text}] {row.text}" if row.repeats_text else row.text
 
 
 class NodeLogsDialog(Dialog[None]):
@@ -99,7 +105,9 @@ class NodeLogsDialog(Dialog[None]):
     timeline's cursor by a number of columns. ``node`` is the only node whose lines are shown at first."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("q,enter", "dismiss_dialog", "Close", show=False),
+        Binding("q", "dismiss_dialog", "Close", show=False),
+        Binding("enter", "open_row", "Open", show=False),
+        Binding("h", "toggle_poll_warnings", "Hidden warnings", show=False),
         Binding("L", "dismiss_dialog", "Close", show=False, id="logs"),
         Binding("l", "next_filter", "Filter", show=False, id="filter"),
         Binding("n", "next_node", "Node", show=False),
@@ -115,7 +123,7 @@ class NodeLogsDialog(Dialog[None]):
         ),
         Binding("end", "scroll(1000000000)", "Latest", show=False),
     ]
-    MOVE_KEYS: ClassVar[BorderKeys] = (("← →", "cursor"), ("↑ ↓", "line"))
+    MOVE_KEYS: ClassVar[BorderKeys] = (("← →", "cursor"),)
 
     def __init__(
         self,
@@ -132,6 +140,7 @@ class NodeLogsDialog(Dialog[None]):
         self._move = move
         self._pane = _LogLines()
         self._filter = 1
+        self._hides_poll_warnings = True
         self._node = node
         self._search = SearchField(opened=searching)
         self._matches_at_lower_levels = 0
@@ -148,7 +157,8 @@ class NodeLogsDialog(Dialog[None]):
     def on_mount(self) -> None:
         key = cast(DialogHost, self.app).shown_key
         filters = ((key("search"), "search"), ("n", "node"), (key("filter"), "level"))
-        self._pane.border_subtitle = border_line((*filters, *self.MOVE_KEYS, (key("copy"), "copy"), CLOSE))
+        others = (("enter", "open"), (key("copy"), "copy"), CLOSE)
+        self._pane.border_subtitle = border_line((*filters, *self.MOVE_KEYS, *others))
         self.set_interval(REDRAW_INTERVAL_S, self.follow)
         self.follow()
 
@@ -163,7 +173,8 @@ class NodeLogsDialog(Dialog[None]):
         pane = self._pane
         moment = self._moment()
         pane.why_missing = state.why_no_log(self._node)
-        wanted = (state.node_log.added, self._filter, self._node, self._search.value, pane.why_missing)
+        filters = (self._filter, self._hides_poll_warnings, self._node, self._search.value)
+        wanted = (state.node_log.added, filters, pane.why_missing)
         relisted = self._listed != wanted
         if relisted:
             self._listed = wanted
@@ -192,12 +203,21 @@ class NodeLogsDialog(Dialog[None]):
         lines = self._state().node_log.lines(0 if self._search.value else lowest_rank)
         if self._node is not None:
             lines = [line for line in lines if line.node == self._node]
+        self._pane.poll_warnings_note = ""
         if not self._search.value:
-            return lines
+            return self._with_or_without_poll_warnings(lines) if self._filter > 0 else lines
         self._searched_since = lines[0].at if lines else None
         lower_lines = (line for line in lines if line.rank < lowest_rank)
         self._matches_at_lower_levels = sum(self._search.matches(line.text) for line in lower_lines)
         return [line for line in lines if line.rank >= lowest_rank]
+
+    def _with_or_without_poll_warnings(self, lines: list[NodeLogLine]) -> list[NodeLogLine]:
+        """Leave out the warnings that our own polls cause, unless the user wants them, and say so below the rows."""
+        others, count = without_poll_warnings(lines)
+        if count:
+            note = " hidden: {}; h shows them" if self._hides_poll_warnings else " shown: {}; h hides them"
+            self._pane.poll_warnings_note = note.format(poll_warnings_text(count))
+        return others if self._hides_poll_warnings else lines
 
     def _index_at(self, moment: float) -> int:
         """Return the index of the last row that begins up to this time, or 0."""
@@ -295,6 +315,22 @@ class NodeLogsDialog(Dialog[None]):
         index = max(0, (count if chosen is None else chosen) + lines)
         self._choose(index if self._followed_moment is None else min(index, max(0, count - 1)))
         self._draw()
+
+    def action_open_row(self) -> None:
+        """Show the whole message of the chosen row, or else of the last one."""
+        rows = self._pane.rows
+        if not rows:
+            return
+        index = len(rows) - 1 if self._pane.chosen is None else self._pane.chosen
+        while rows[index].continues:
+            index -= 1
+        row = rows[index]
+        message = message_with(row.line, self._state().node_log.lines())
+        self.app.push_screen(LogMessageDialog(row, message, self._pane.names(row.line.node)))
+
+    def action_toggle_poll_warnings(self) -> None:
+        self._hides_poll_warnings = not self._hides_poll_warnings
+        self.follow()
 
     def action_next_filter(self) -> None:
         self._filter = (self._filter + 1) % len(_FILTERS)

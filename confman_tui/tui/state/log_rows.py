@@ -2,6 +2,8 @@
 
 A *message* is a line with those that continue it, such as its exception. A message *repeats* an earlier one only if the
 same node logged the same text, apart from the time. So another term, peer or error always has a row of its own.
+Only a message of several lines may also differ in the durations in its first line, of which its row has the longest:
+"failed after 3ms" and "failed after 5ms" with the same exception are one failure, seen twice.
 
 Repeats are counted in the row of the first. So that the rows still tell what happened in which order, a message begins
 a new row in four cases:
@@ -9,27 +11,27 @@ a new row in four cases:
 - It was last logged more than `MAX_PAUSE_S` ago.
 - A step of an election was logged since.
 - Its row is more than `_MAX_MESSAGES_BACK` messages up, where nobody who follows the log would see it count.
-- The node logged something else in between, and the message comes only a few times. "Leader A, no leader, leader A"
-  is a story, while two warnings that take turns a hundred times are not.
+- The node logged something else in between, and the message is one line that comes only a few times. "Leader A, no
+  leader, leader A" is a story, while two warnings that take turns a hundred times are not.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
-from functools import lru_cache
-from itertools import groupby
 
 import msgspec
 
 from confman_tui.cluster.node_logs import ElectionRelevance, NodeLogLine
 from confman_tui.core.text import numbers
-from confman_tui.core.text.log_lines import continues_message, without_time
-from confman_tui.core.text.stack_traces import find_frames
+from confman_tui.tui.state.log_messages import messages_of
 
 MAX_PAUSE_S = 10.0
 _MAX_MESSAGES_BACK = 30
 _MIN_INTERRUPTED_REPEATS = 5
 _UNKNOWN_MESSAGE_ID = 0
+_DURATION = re.compile(r"(?<![^\s(=])\d+(?:\.\d+)?(?= ?(?:[nµum]?s)(?![\w/-]))")
+"""The number in ``after 22ms``, ``(3 ms)`` or ``took=1.5s``."""
 
 
 class LogRow(msgspec.Struct, frozen=True):
@@ -43,6 +45,17 @@ class LogRow(msgspec.Struct, frozen=True):
     @property
     def line(self) -> NodeLogLine:
         return self.lines[0]
+
+    @property
+    def text(self) -> str:
+        """The line's text. A duration in which its repeats differ is replaced, as in ``after up to 27ms``."""
+        durations_by_place = zip(*(_DURATION.findall(line.text) for line in self.lines), strict=False)
+
+        def longest(found: re.Match[str]) -> str:
+            durations = set(next(durations_by_place))
+            return f"up to {max(durations, key=float)}" if len(durations) > 1 else found[0]
+
+        return _DURATION.sub(longest, self.line.text)
 
     @property
     def count_text(self) -> str:
@@ -100,7 +113,8 @@ def folded_rows(
     """
     groups: list[list[_Message]] = []
     for repeats in _group_repeats(_messages(lines, matches, kept_apart)):
-        if repeats.is_interrupted and len(repeats.messages) < _MIN_INTERRUPTED_REPEATS:
+        is_one_line = len(repeats.messages[0].shown_lines) == 1
+        if repeats.is_interrupted and is_one_line and len(repeats.messages) < _MIN_INTERRUPTED_REPEATS:
             groups += [[message] for message in repeats.messages]
         else:
             groups.append(repeats.messages)
@@ -163,35 +177,21 @@ def _group_repeats(messages: Iterator[_Message]) -> list[_Repeats]:
 def _messages(
     lines: Sequence[NodeLogLine], matches: Callable[[str], bool] | None, kept_apart: NodeLogLine | None
 ) -> Iterator[_Message]:
-    position = 0
-    # The lines of a message have one time. The time also keeps an exception from a message that is not its own.
-    for (node, at), same_time in groupby(lines, key=lambda line: (line.node, line.at)):
-        batch = list(same_time)
-        may_be_kept_apart = kept_apart is not None and kept_apart.at == at
-        for parsed_lines in _parse(tuple(line.text for line in batch)):
-            shown_lines = []
-            identity: list[object] = [node]
-            stands_alone = False
-            for index, is_frame, text in parsed_lines:
-                line = batch[index]
-                is_kept_apart = may_be_kept_apart and line == kept_apart
-                is_shown = (is_kept_apart or not is_frame) if matches is None else matches(line.text)
-                if is_shown:
-                    shown_lines.append(line)
-                if is_shown or not is_frame:
-                    identity.append((text, line.level, is_shown))
-                if is_kept_apart or line.relevance is ElectionRelevance.DECISIVE:
-                    stands_alone = True
-            position += 1
-            yield _Message(position, shown_lines, tuple(identity), stands_alone)
-
-
-@lru_cache(maxsize=2**14)  # a full log is listed again each second, in the interpreter of the load
-def _parse(texts: tuple[str, ...]) -> list[list[tuple[int, bool, str]]]:
-    """Split lines into messages. Each line is given as (index, whether it is a frame, its text without the time)."""
-    messages: list[list[tuple[int, bool, str]]] = []
-    for index, (text, is_frame) in enumerate(zip(texts, find_frames(texts), strict=True)):
-        if not messages or not (is_frame or continues_message(text)):
-            messages.append([])
-        messages[-1].append((index, is_frame, without_time(text)))
-    return messages
+    for position, message in enumerate(messages_of(lines)):
+        shown_lines = []
+        identity: list[object] = [message.lines[0].node]
+        stands_alone = False
+        has_several_lines = sum(not parsed.is_frame for parsed in message.parsed) > 1
+        for line, parsed in zip(message.lines, message.parsed, strict=True):
+            is_kept_apart = kept_apart is not None and line == kept_apart
+            is_shown = (is_kept_apart or not parsed.is_frame) if matches is None else matches(line.text)
+            if is_shown:
+                shown_lines.append(line)
+            if is_shown or not parsed.is_frame:
+                text = parsed.text_without_time
+                if has_several_lines and line is message.lines[0]:
+                    text = _DURATION.sub("0", text)
+                identity.append((text, line.level, is_shown))
+            if is_kept_apart or line.relevance is ElectionRelevance.DECISIVE:
+                stands_alone = True
+        yield _Message(position, shown_lines, tuple(identity), stands_alone)

@@ -38,7 +38,7 @@ def row_text(row: LogRow, width: int) -> str:
         start = f"{row.line.level.name.lower():<7} "
     if row.count_text:
         start += f"{row.count_text} "
-    return start + short_message(row.line.text, width - len(start))
+    return start + short_message(row.text, width - len(start))
 
 
 def _other_fields_text(text: str) -> str:

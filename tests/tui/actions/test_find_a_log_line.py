@@ -115,3 +115,23 @@ async def test_without_node_logs_the_events_are_searched(tmp_path):
         assert "keys seeded" in board.text()
         await board.press("escape")
         assert board.at_home()
+
+
+async def test_warnings_of_our_polls_are_counted_and_shown_on_demand_and_enter_opens_a_whole_message(tmp_path):
+    ours = "[2027-01-01T00:46:52.289Z WRN] Api: Inline write failed Raft replication for bench-probe/key-1"
+    long = line(0.3, 0, f"[bold]{'word ' * 60}the end")
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await board.emit(logged(line(0.1, 0, ours, LogLevel.WARNING), *refusal(0.2), long))
+        await board.press("L")
+        assert "hidden: 1 warning caused by our own polls; h shows them" in board.text()
+        assert "Inline write" not in board.text()
+        await board.press("h")
+        assert "Inline write" in board.text()
+        await board.press("h", "slash", *"inline", "enter")
+        assert "Inline write" in board.text()
+        await board.press("escape", "enter")
+        assert "[bold]word" in board.text()
+        assert "the end" in board.text()
+        await board.press("escape", "up", "up", "enter")
+        for text in ("member 2 is unavailable", "System.Net.SocketException: refused", "ConnectAsync()"):
+            assert text in board.text()
