@@ -123,6 +123,8 @@ class TimeWindow:
         self.span = span
         self._scrolled_to: float | None = None
         """The time at the right edge, if the view is scrolled back."""
+        self._has_scrolled = False
+        """Whether the user has scrolled to that time. Zooming into a finished run also sets one."""
         self._frozen_at: float | None = None
         self.fitted_run: FinishedRun | None = None
         """The finished run that the window is sized to show, if any."""
@@ -165,6 +167,11 @@ class TimeWindow:
     @property
     def is_scrolled(self) -> bool:
         return self._scrolled_to is not None
+
+    @property
+    def rests_on_finished_run(self) -> bool:
+        """Whether a finished run is in view, whole or zoomed, and the user has not scrolled since."""
+        return self.fitted_run is not None or (self.is_scrolled and not self._has_scrolled)
 
     @property
     def shows_selection(self) -> bool:
@@ -252,6 +259,7 @@ class TimeWindow:
             return False
         if self.fitted_run is not None:
             self._stop_fitting_run(spans[0])
+            self._has_scrolled = False
         self.span = spans[0]
         self.zoomed = self.current_run is not None
         self._span_is_chosen = True
@@ -296,6 +304,7 @@ class TimeWindow:
             end = max(end, earliest_end)
 
         self._scrolled_to = None if end >= latest else end
+        self._has_scrolled = True
         if self.live:
             self.last_run = None
 
@@ -307,6 +316,7 @@ class TimeWindow:
         if self.fitted_run is not None:
             self._stop_fitting_run(ZOOM_SPANS_S[-1])
         self._scrolled_to = min(at + self.span / 2, now)
+        self._has_scrolled = True
         return True
 
     def go_live(self) -> None:

@@ -114,7 +114,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.window.zoomed = zoomed
         if keyframe.window.fitted_run is not None:
             self.window.fit(*keyframe.window.fitted_run)
-        self.window_fitter.last_fitted_result = keyframe.window_fitter.last_fitted_result
+        self.window_fitter.continue_from(keyframe.window_fitter)
         self.clear_notifications()
         self.dashboard.timeline.reset_scales()
         self.draw(Panes.ALL)

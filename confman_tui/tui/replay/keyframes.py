@@ -43,7 +43,7 @@ class Keyframe:
         clone.window.current_run = self.window.current_run
         if (run := self.window.fitted_run) is not None:
             clone.window.fit(*run)
-        clone.window_fitter.last_fitted_result = self.window_fitter.last_fitted_result
+        clone.window_fitter.continue_from(self.window_fitter)
         return clone
 
 

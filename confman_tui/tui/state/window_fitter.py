@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from math import inf
 
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import (
+    ClusterChanged,
     Event,
     FactObserved,
     FaultCaused,
@@ -24,18 +26,53 @@ class WindowFitter:
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
         self.last_fitted_result: ScenarioResult | None = None
+        self._leader: str | None = None
+        self._leader_changed_at = -inf
+        """When a leader was last lost or elected."""
+
+    def continue_from(self, other: WindowFitter) -> None:
+        """Take over what the other one knows, as a replay does when it jumps."""
+        self.last_fitted_result = other.last_fitted_result
+        self._leader = other._leader
+        self._leader_changed_at = other._leader_changed_at
 
     def apply(self, event: Event, state: UiState) -> None:
         """Adjust the window for an event already applied to ``state``.
 
-        The first half keeps the window's current run up to date. The second half decides what is in view:
-
-        - When the session becomes idle with a new result, the window is fitted to that run.
-        - A fitted window returns to the present when a run starts, a fault is injected or the leader is lost.
-        - A run that the user has selected stays in view when the next run starts. While a long command goes on by
-          itself, it also stays through faults: the user can study round 1 while round 2 kills the leader. Only
-          `last_run` is cleared, so that Escape leads to the present.
+        - When the session becomes idle with a new result, the window is fitted to that run, unless the leader has
+          changed since the run's end. That happens while its writes are read back, and after a restart of the cluster,
+          whose check amends the result.
+        - A window on a finished run returns to the present when a run starts, a fault is injected, or a leader is lost
+          or elected. The view of the cluster tells that too, since the fact is held back while no node responds.
+        - A run that the user has selected stays in view when the next run starts, or an election ends. While a long
+          command goes on by itself, it also stays through faults: the user can study round 1 while round 2 kills the
+          leader.
         """
+        self._update_current_run(event, state)
+        is_selection_kept = self._window.shows_selection and state.has_open_steps
+        match event:
+            case ScenarioStarted():
+                self._leave_finished_run(stays=self._window.shows_selection)
+            case FaultCaused():
+                self._leave_finished_run(stays=is_selection_kept)
+            case FactObserved(fact=Fact(kind=FactKind.LEADER_LOST, at=at)):
+                self._leader_changed_at = max(self._leader_changed_at, at)
+                self._leave_finished_run(stays=is_selection_kept)
+            case FactObserved() if is_selection_kept:
+                self._leave_finished_run(stays=True)
+            case ClusterChanged(view) if view.leader != self._leader:
+                ends_election = self._leader is None
+                self._leader = view.leader
+                self._leader_changed_at = view.at
+                self._leave_finished_run(stays=self._window.shows_selection if ends_election else is_selection_kept)
+            case PhaseChanged(phase=Phase.IDLE) if (
+                last := state.last_result
+            ) is not None and last is not self.last_fitted_result:
+                self.last_fitted_result = last
+                if self._leader_changed_at <= last.outcome.ended:
+                    self._fit_last_run(state, last)
+
+    def _update_current_run(self, event: Event, state: UiState) -> None:
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.shown_name, event.at, planned_s)
@@ -50,20 +87,12 @@ class WindowFitter:
             Phase.WARMING,
         ):
             self._window.current_run = None
-        match event:
-            case ScenarioStarted() if self._window.shows_selection:
-                self._window.last_run = None
-            case FaultCaused() | FactObserved() if self._window.shows_selection and state.has_open_steps:
-                self._window.last_run = None
-            case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
-                self._window.last_run = None
-                if self._window.fitted_run is not None:
-                    self._window.go_live()
-            case PhaseChanged(phase=Phase.IDLE) if (
-                last := state.last_result
-            ) is not None and last is not self.last_fitted_result:
-                self.last_fitted_result = last
-                self._fit_last_run(state, last)
+
+    def _leave_finished_run(self, *, stays: bool) -> None:
+        """Return to the present. If the window ``stays`` as it is, Escape leads there."""
+        self._window.last_run = None
+        if self._window.rests_on_finished_run and not stays:
+            self._window.go_live()
 
     def _fit_last_run(self, state: UiState, last: ScenarioResult) -> None:
         """Show what the verdict is about: a run, or all trials of a search."""
