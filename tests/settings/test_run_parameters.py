@@ -44,7 +44,15 @@ def test_a_given_payload_replaces_the_sizes_of_a_preset_even_if_it_is_the_defaul
     assert set(settings.scenario("ycsb-a").workload.size_weights(settings.payload_bytes)) == sizes
 
 
-@pytest.mark.parametrize("flags", [{}, {"payload": "1KB", "users": "1,10"}, {"rate": "12.5", "routing": "pinned"}])
+@pytest.mark.parametrize(
+    "flags",
+    [
+        {},
+        {"payload": "1KB", "users": "1,10"},
+        {"rate": "12.5", "routing": "pinned"},
+        {"label": "a, b", "request-timeout": "250ms", "reads": "followers"},
+    ],
+)
 def test_submitting_the_form_unchanged_changes_nothing(flags):
     settings = resolve("bench", flags, {}).settings
     typed = from_fields({one.name: settings.form_text(one) for one in EDITABLE_PARAMETERS})

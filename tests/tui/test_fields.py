@@ -19,7 +19,10 @@ from tests.support.screen import open_screen
 pytestmark = pytest.mark.heavy
 
 DIALOGS = {
-    "u": ("users", "rate", "duration", "payload", "warmup", "repeat", "routing", "keepalive", "count"),
+    "u": (
+        *("users", "rate", "duration", "payload", "warmup", "repeat", "routing", "keepalive", "count"),
+        *("reads", "request-timeout", "label"),
+    ),
     "e": ("rounds",),
     "n": ("entries",),
 }
@@ -27,7 +30,7 @@ DIALOGS = {
 NUMBERS = st.from_regex(r"[0-9]{1,6}([.,][0-9]{1,3})?( ?(s|ms|m|min|h|K|KB|kb|MB|/s))?", fullmatch=True)
 TEXTS = st.one_of(
     NUMBERS,
-    st.sampled_from(["healthy", "round-robin", "pinned"]),
+    st.sampled_from(["healthy", "round-robin", "pinned", "leader", "followers"]),
     st.builds(
         lambda parts, gap: gap.join(parts), st.lists(NUMBERS, min_size=2, max_size=4), st.sampled_from([",", ", "])
     ),
@@ -39,6 +42,7 @@ WAYS: dict[str, Callable[[object], object]] = {
     "u": lambda got: (
         *(got.users, got.user_steps, got.rate, got.duration_s, got.payload_bytes, got.payload_steps),  # type: ignore[attr-defined]
         *(got.warmup_s, got.repeat, got.routing, got.keepalive_s, got.count),  # type: ignore[attr-defined]
+        *(got.reads, got.request_timeout_s, got.label),  # type: ignore[attr-defined]
     ),
     "e": lambda got: got.rounds if isinstance(got, Settings) else got[1],  # type: ignore[index]
     "n": lambda got: got.entries if isinstance(got, Settings) else got,

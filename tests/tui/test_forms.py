@@ -15,7 +15,7 @@ DOWN = "\x1b[B"
 @pytest.mark.parametrize("size", [(80, 24), (60, 12)], ids=["fits", "scrolls"])
 async def test_the_arrows_move_between_the_fields_also_in_one_packet(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
-        await board.send(f"u5{DOWN}{DOWN}9{UP}70{UP}{UP}100\r")
+        await board.send(f"u5{DOWN}{DOWN}9{UP}70{UP * 5}100\r")
         assert board.asked("configure") == [("configure", NextRuns(users=5, rate=70.0, duration_s=9.0, count=100))]
 
 
@@ -24,7 +24,7 @@ async def test_the_arrows_lead_back_from_the_buttons_and_stay_with_a_list(tmp_pa
         await board.press("u", "up", "tab")
         assert board.app.focused.id == "yes"
         await board.press("up")
-        assert board.app.focused.id == "count"
+        assert board.app.focused.id == "label"
 
         await board.press("escape", "z")
         scenarios = board.app.screen.query_one(OptionList)

@@ -94,6 +94,9 @@ async def test_the_header_and_the_dialog_say_what_the_next_runs_will_be(tmp_path
             "routing": "",
             "keepalive": "40",
             "count": "",
+            "reads": "all",
+            "request-timeout": "",
+            "label": "",
         }
         assert list(fields)[:4] == ["users", "rate", "duration", "payload"], "the keys of a release reach these"
         await board.press("escape")

@@ -180,14 +180,6 @@ class ClusterOptions:
         values.seconds(0.0, 3600.0, "0 to 1 h", allow_zero=True),
         "30s",
     )
-    request_timeout_s: float | None = _option(
-        "--request-timeout TIME",
-        LOAD_COMMANDS,
-        "timeout of each load request, 0.1 s to 120 s (default: "
-        + ", ".join(f"{one.facts.title} {one.facts.request_timeout_s:g}s" for one in SYSTEMS.values())
-        + "); seeding and cleanup wait up to a minute",
-        values.seconds(0.1, 120.0, "0.1 s to 120 s"),
-    )
     poll_s: float = _option(
         "--poll TIME", LOAD_OR_WATCH, "health polling interval, 20 ms to 10 s", _parse_poll_time, _in_ms(DEFAULT_POLL_S)
     )

@@ -68,9 +68,6 @@ class ResultOptions:
         values.parse_folder_path,
         DEFAULT_OUTPUT_DIR,
     )
-    label: str | None = _option(
-        "--label TEXT", LOAD_OR_WATCH | {RUNS}, "label for these runs in the run history", values.parse_label
-    )
     since: float | None = _option(
         "--since TIME",
         frozenset({RUNS}),

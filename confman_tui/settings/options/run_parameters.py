@@ -8,12 +8,21 @@ from dataclasses import dataclass, fields
 from functools import partial
 from typing import Any
 
+from confman_tui.core.secret import hide_in_own_text
 from confman_tui.core.sizes import KB
 from confman_tui.settings import values
-from confman_tui.settings.command_table import BENCH_OR_DRILL, BENCH_OR_SWEEP, CAPACITY, LOAD_COMMANDS
+from confman_tui.settings.command_table import (
+    BENCH_OR_DRILL,
+    BENCH_OR_SWEEP,
+    CAPACITY,
+    LOAD_COMMANDS,
+    LOAD_OR_WATCH,
+    RUNS,
+)
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import KEEPALIVE_S, ReadRouting, Routing
 from confman_tui.settings.setting import Editable, Saved, Setting, setting
+from confman_tui.systems import SYSTEMS
 
 parse_run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _option, _data_option = partial(setting, "runs"), partial(setting, "data")
@@ -111,6 +120,7 @@ class RunParameters:
         "all",
         initial=ReadRouting.ALL,
         saved=Saved("--reads"),
+        editable=Editable("all, leader, followers or entry", "all"),
     )
     writes: ReadRouting | None = _option(
         "--writes WHERE",
@@ -174,7 +184,7 @@ class UsedParameters:
 
 @dataclass(frozen=True, kw_only=True)
 class NextRuns(RunParameters):
-    """The parameters of the next runs, with their repeats and the steps of a series."""
+    """The parameters of the next runs, with their repeats, timeout and label, and the steps of a series."""
 
     repeat: int = _option(
         "--repeat N",
@@ -184,6 +194,24 @@ class NextRuns(RunParameters):
         "1",
         initial=1,
         editable=Editable("runs of each scenario", "1"),
+    )
+    request_timeout_s: float | None = _option(
+        "--request-timeout TIME",
+        LOAD_COMMANDS,
+        "timeout of each load request, 0.1 s to 120 s (default: "
+        + ", ".join(f"{one.facts.title} {one.facts.request_timeout_s:g}s" for one in SYSTEMS.values())
+        + "); seeding and cleanup wait up to a minute",
+        values.seconds(0.1, 120.0, "0.1 s to 120 s"),
+        initial=None,
+        editable=Editable("of each request, such as 5s", "per system", format="{:.10g}s".format),
+    )
+    label: str | None = _option(
+        "--label TEXT",
+        LOAD_OR_WATCH | {RUNS},
+        "label for these runs in the run history",
+        values.parse_label,
+        initial=None,
+        editable=Editable("in the run history, such as before", "none"),
     )
     user_steps: tuple[int, ...] = ()
     rate_steps: tuple[int, ...] = ()
@@ -202,8 +230,10 @@ class NextRuns(RunParameters):
         ]
 
     def next_runs(self) -> dict[str, Any]:
-        """Return the values of this class's fields by name, without those of a subclass."""
-        return {item.name: getattr(self, item.name) for item in fields(NextRuns)}
+        """Return the values of this class's fields by name, without those of a subclass. They go into an event that is
+        saved, so the label has its secrets hidden."""
+        own_values = {item.name: getattr(self, item.name) for item in fields(NextRuns)}
+        return own_values | {"label": self.label and hide_in_own_text(self.label)}
 
     def form_text(self, parameter: Setting) -> str:
         """Return an editable parameter as the user would type it; empty if it is not set."""
@@ -225,5 +255,6 @@ SAVED_PARAMETERS = {one.field: one.saved for one in _PARAMETERS if one.saved is 
 """How each saved parameter is compared, by the name of its field, which `Manifest` must have too."""
 USED_PARAMETERS = tuple(item.name for item in fields(UsedParameters))
 _EDITABLE = [parameter for parameter in _PARAMETERS if parameter.editable is not None]
-EDITABLE_PARAMETERS = tuple(sorted(_EDITABLE, key=lambda parameter: parameter.name == "count"))
-"""In the form's order. The count is last, so that `tab` reaches the other fields as it does in every release."""
+_LAST_IN_FORM = {"count": 1, "reads": 2, "request-timeout": 3, "label": 4}
+EDITABLE_PARAMETERS = tuple(sorted(_EDITABLE, key=lambda parameter: _LAST_IN_FORM.get(parameter.name, 0)))
+"""In the form's order. Newer fields are last, so that `tab` reaches the others as it does in every release."""

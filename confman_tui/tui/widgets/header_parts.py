@@ -479,6 +479,8 @@ def replay_badge(position: ReplayPosition, theme: ThemeStyles) -> Part:
 
 def _chosen_parameter_texts(config: NextRuns) -> list[str]:
     changed = []
+    if config.label:  # first, since a forgotten label makes the runs of two builds count as repeats
+        changed.append(f"label {fit(clean(config.label), 20)}")
     if config.users is not None:
         changed.append(numbers.counted(config.users, "user", grouped=False))
     if config.rate_steps:
@@ -501,6 +503,8 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
         changed.append(text)
     if config.routing:
         changed.append(f"routing {config.routing}")
+    if config.request_timeout_s is not None:
+        changed.append(f"timeout {config.request_timeout_s:g} s")
     return changed
 
 
