@@ -50,7 +50,7 @@ from confman_tui.session.events import (
 from confman_tui.tui.actions.dialogs import CommandPaletteProvider, DialogActions
 from confman_tui.tui.actions.elections import ElectionActions
 from confman_tui.tui.actions.faults import FaultActions
-from confman_tui.tui.actions.history import HistoryActions
+from confman_tui.tui.actions.last_results import LastResultActions
 from confman_tui.tui.actions.nodes import NodeActions
 from confman_tui.tui.actions.quitting import QuitActions
 from confman_tui.tui.actions.runs import RunActions
@@ -63,6 +63,7 @@ from confman_tui.tui.mailbox import EventsArrived, QuitRequested
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.event_log import deferred_run_message, notice_with_names
+from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
@@ -122,7 +123,7 @@ class ConfmanApp(
     ViewActions,
     DialogActions,
     ElectionActions,
-    HistoryActions,
+    LastResultActions,
     QuitActions,
     inherit_bindings=False,
 ):
@@ -223,6 +224,7 @@ class ConfmanApp(
             with self.containing_bugs():
                 self.announce(with_shown_name(event, self.state))
         self.update_marks()
+        self.update_last_results()
         if self.session_ended:
             self.exit()
         elif is_urgent:
@@ -374,6 +376,12 @@ class ConfmanApp(
             self.ask_for_endpoints()
         else:
             super().action_details()
+
+    def open_row(self, row: Row, step_name: str = "") -> None:
+        if (saved := row.shown_saved) is not None and saved.result is not None:
+            self.open_saved_result(saved.result)
+        else:
+            super().open_row(row, step_name)
 
     async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
         if message.action == CHOOSE_RUN:

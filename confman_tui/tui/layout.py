@@ -29,6 +29,8 @@ MIN_TABLE_ROWS, MAX_TABLE_ROWS = 5, 10
 """Heights of the scenario table. Its border, the column titles and the line of keys take four."""
 TABLE_FRAME_ROWS = 3
 """The table's border and column titles."""
+MIN_MENU_ROWS = 6
+"""The menu's border, and its entries in several columns."""
 RESULT_ROWS = 5
 """The table has room for the results of all default scenarios."""
 LIVE_STEP_ROWS = 3
@@ -309,6 +311,22 @@ def before_first_run(base: LayoutPlan) -> LayoutPlan:
     if base.side_column:
         return replace(plan, log=base.table_and_log_rows)
     return replace(plan, graphs=plan.graphs + base.rows - plan.rows)
+
+
+def with_last_results(base: LayoutPlan, results: int) -> LayoutPlan:
+    """Add a table of this many saved results to a layout `before_first_run`.
+
+    In a side column, the log gives the rows. Otherwise the menu does, or its whole place if both don't fit: the table
+    has the scenarios' keys too.
+    """
+    table = min(results + TABLE_FRAME_ROWS, MAX_TABLE_ROWS)
+    if not results or base.table:
+        return base
+    if base.side_column:
+        return replace(base, table=table, log=base.log - table)
+    if base.menu - table >= MIN_MENU_ROWS:
+        return replace(base, table=table, menu=base.menu - table)
+    return replace(base, table=base.menu, menu=0) if base.menu >= MIN_TABLE_ROWS else base
 
 
 def _card_width(usual_width: int, contents: Contents) -> int:

@@ -34,7 +34,7 @@ _POLL_INTERVAL_S = 0.002
 _LOOP_ROUNDS_PER_POLL = 50
 """Most effects take only some rounds of the event loop, so the queue sleeps after this many."""
 _QUEUE_WORKERS = "input"
-_BACKGROUND_WORKERS = (_QUEUE_WORKERS, "course", "marks", "replay")
+_BACKGROUND_WORKERS = (_QUEUE_WORKERS, "course", "marks", "last results", "replay")
 """The groups of workers that input does not wait for, since they change neither the focus nor a selection."""
 _CANCELLING_KEYS = ("escape", "ctrl+c")
 _CLOSING_KEYS = ("enter", "escape")

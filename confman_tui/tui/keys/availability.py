@@ -213,6 +213,8 @@ def _why_details_unavailable(row: Row | ListedStep | None, state: UiState) -> st
     if isinstance(row, ListedStep):
         has_details = row.result is not None or (row.is_running and state.running_row is not None)
         return None if has_details else f"There are no details of {row.name} yet."
+    if row.shown_saved is not None:
+        return why_history_unavailable(state)
     if row.start_event is not None:
         return None
     if row.scenario.key == NO_KEY:

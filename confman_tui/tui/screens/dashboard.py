@@ -38,6 +38,7 @@ from confman_tui.tui.layout import (
     before_first_run,
     plan_layout,
     with_borrowed_threshold_row,
+    with_last_results,
     with_maximised_pane,
     with_menu,
     with_room_for_results,
@@ -188,7 +189,7 @@ class Dashboard(ScreenWithPanes):
             Pane.TABLE: self.table,
             Pane.EVENTS: self.log_pane,
         }
-        if self._read_only or self._is_before_first_run:
+        if self._read_only or (self._is_before_first_run and not self._table_rows):
             del panes[Pane.TABLE]
         return panes
 
@@ -240,6 +241,8 @@ class Dashboard(ScreenWithPanes):
 
     def _for_present_page(self, plan: LayoutPlan, *, shows_search: bool) -> LayoutPlan:
         """Give the graphs' rows to what the present page shows: the menu, the table, or a capacity search's graph."""
+        if self._is_before_first_run and self.maximised is None:
+            return with_last_results(plan if self.graphs.current else with_menu(plan), self._table_rows)
         if not self.graphs.current:  # the page without graphs
             return with_menu(plan) if self._is_before_first_run else with_table(plan)
         if shows_search:
@@ -382,6 +385,7 @@ class Dashboard(ScreenWithPanes):
             self._is_before_first_run,
             self.graphs.plots,
             self._results_to_show,
+            self._table_rows if self._is_before_first_run else 0,
             self.table_is_a_page,
             self._borrows_threshold_row,
             self._is_searching,

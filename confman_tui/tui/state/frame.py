@@ -46,7 +46,7 @@ class Frame:
         state = self.state
         if state.is_replay or state.command or state.watch_summary is not None or state.runner is not None:
             return False
-        return not state.shown_rows and state.step_row is None and state.steps is None
+        return all(row.shown_saved for row in state.shown_rows) and state.step_row is None and state.steps is None
 
     @property
     def live_sample(self) -> SecondSample | None:

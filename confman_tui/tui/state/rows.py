@@ -84,6 +84,8 @@ class Row:
     """Why the load generator was the bottleneck of the current or last run; None if it was not."""
     history: History | None = field(default=None, compare=False)
     """The data of its lanes and graphs, if the run is of a session before a hunt or an experiment."""
+    saved: Row | None = None
+    """The scenario's last run on this cluster from an earlier start of the program, until the scenario runs again."""
 
     def start(self, event: ScenarioStarted) -> None:
         self.status = RowStatus.RUNNING
@@ -107,6 +109,7 @@ class Row:
         self.generator_bound = None
         self.thresholds = ()
         self.history = None
+        self.saved = None
 
     def add(self, sample: SecondSample) -> None:
         if self.last_sample is None and self.result is None:
@@ -150,13 +153,18 @@ class Row:
         )
 
     @property
+    def shown_saved(self) -> Row | None:
+        """The `saved` run while the row shows it, which a queued row does not."""
+        return self.saved if self.status is RowStatus.NOT_RUN else None
+
+    @property
     def name(self) -> str:
         """The name of the row's run, or of its scenario until that runs."""
         run = self.result or self.start_event
         if self.status is RowStatus.QUEUED:
             return self.next_name
         if run is None:
-            return self.scenario.name
+            return self.scenario.name if self.saved is None else self.saved.name
         if self.changed_users is not None:
             return clean(shown_run_name(run.name, run.users, run.rate, users_changed=True), 60)
         return clean(run.shown_name, 60)

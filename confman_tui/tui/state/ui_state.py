@@ -280,13 +280,14 @@ class UiState:
 
     @property
     def shown_rows(self) -> tuple[Row, ...]:
-        """The results table's rows: the scenarios that have run, are running or are queued, and likewise the drill."""
+        """The results table's rows: the scenarios that have run, are running, are queued or have a saved result, and
+        likewise the drill."""
         if self.is_step_of_runner:
             return ()
         return tuple(
             row
             for row in (*self.supported_rows, self.drill_row)
-            if row.start_event or row.status is not RowStatus.NOT_RUN
+            if row.start_event or row.saved or row.status is not RowStatus.NOT_RUN
         )
 
     @property

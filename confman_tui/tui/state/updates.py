@@ -260,9 +260,12 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 
 def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
+    is_other_cluster = state.config is not None and state.config.nodes != event.nodes
     state.config = event
     for row in state.rows.values():
         row.next_runs = event
+        if is_other_cluster:
+            row.saved = None
     if event.demo:  # this program has started the cluster
         state.own_logs = OwnLogsState()
     state.names = NodeNames(display_names(event.nodes, state.health)) | state.chosen_names

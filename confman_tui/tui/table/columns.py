@@ -49,6 +49,7 @@ MARK_COLUMN = ScenarioColumn("compared", width=8, rank=3, left_aligned=True)
 """The last column, while the comparison with an earlier run has a verdict on any row."""
 _RANK_OF_CHANGED_USERS = 2
 _RANK_OF_TIME_WITHOUT_PROGRESS = 5
+_RANK_OF_AGES = -1
 HOTKEY_COLUMN_WIDTH = 3
 RUNNING_MARKER = "▸ "
 CURSOR = "›"
@@ -64,6 +65,7 @@ def columns_for(
     changed_users: Iterable[str] = (),
     marks: Iterable[str] = (),
     is_idle: bool = False,
+    has_ages: bool = False,
 ) -> tuple[ScenarioColumn, ...]:
     """Return the columns of the scenarios' table that fit in ``width`` cells.
 
@@ -74,6 +76,7 @@ def columns_for(
     - ``marks``: texts such as ``✗ worse``, which add `MARK_COLUMN`.
 
     While the session ``is_idle``, the time shows no progress, so it is dropped before p50 to make room for marks.
+    But if it ``has_ages`` of saved results, it is kept longest: without colours, nothing else says that they are old.
     """
     name_column, users_column, time_column, *other_columns = COLUMNS
     if user_widths := [len(text) for text in changed_users]:
@@ -81,7 +84,9 @@ def columns_for(
     mark_widths = [cell_len(text) for text in marks]
     if mark_widths:
         other_columns.append(replace(MARK_COLUMN, width=max(MARK_COLUMN.width, *mark_widths)))
-    if mark_widths and is_idle:
+    if has_ages:
+        time_column = replace(time_column, rank=_RANK_OF_AGES)
+    elif mark_widths and is_idle:
         time_column = replace(time_column, rank=_RANK_OF_TIME_WITHOUT_PROGRESS)
 
     # The names normally get more room than they need. They give that up for additional columns.

@@ -48,6 +48,8 @@ def pace_text(state: UiState, row: Row) -> str:
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
+    if (saved := row.shown_saved) is not None and saved.result is not None:
+        return row_fields(frame, saved) | {"time": age_text(frame.now - saved.result.outcome.ended)}
     fields = {"users": users_text(row), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
         return fields | {"time": "queued"}
@@ -63,6 +65,14 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     if row.rate is not None:
         fields["rate"] = numbers.format_target_rate(row.rate)
     return fields
+
+
+def age_text(seconds: float) -> str:
+    """Such as ``5 min ago``, in the largest unit that fits."""
+    for unit, unit_s in (("d", 86_400), ("h", 3600), ("min", 60)):
+        if seconds >= unit_s:
+            return f"{seconds // unit_s:.0f} {unit} ago"
+    return f"{max(seconds, 0.0) // 1:.0f} s ago"
 
 
 def _length_text(result: ScenarioResult) -> str:

@@ -51,10 +51,10 @@ MORE = ""
 
 
 class ScenarioTable(FrameLines, can_focus=True):
-    """A row per scenario that has run or is queued (the last second's metrics while it runs, the whole run's
-    afterwards) and a line with the keys of the other scenarios; or, while the cursor is among them, the steps of the
-    last long command. Textual's `DataTable` repaints everything at each update, has no cells that start a run, and
-    can't drop columns."""
+    """A row per scenario that has run, is queued or has a saved result (the last second's metrics while it runs, the
+    whole run's afterwards) and a line with the keys of the other scenarios; or, while the cursor is among them, the
+    steps of the last long command. Textual's `DataTable` repaints everything at each update, has no cells that start a
+    run, and can't drop columns."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", "Row up", show=False),
@@ -104,6 +104,8 @@ class ScenarioTable(FrameLines, can_focus=True):
             parts += _local_limit_parts(steps)
         if isinstance(row, Row) and row.history is not None and state.earlier is not None:
             parts.insert(0, Part(state.earlier.label))
+        if isinstance(row, Row) and row.shown_saved is not None:
+            parts.insert(0, Part(f"saved run: {shown_key('details', state.keymap)} opens it"))
         if isinstance(row, Row) and row.mark is not None and row.status is not RowStatus.QUEUED:
             parts.append(Part(baseline_text(row.mark, frame.now), rank=PartRank.SECONDARY))
         if isinstance(row, Row):
@@ -172,7 +174,10 @@ class ScenarioTable(FrameLines, can_focus=True):
         down to "rounds", and the rounds' title up to "scenarios". Otherwise it says that the arrows scroll or select.
         """
         steps = frame.state.steps
-        parts = [Part("scenarios"), Part("latency in ms", rank=PartRank.SUPPORTING)]
+        parts = [
+            Part("last results" if frame.is_before_first_run else "scenarios"),
+            Part("latency in ms", rank=PartRank.SUPPORTING),
+        ]
         if listed_steps is not None:
             parts = [Part(clean(listed_steps.title), rank=PartRank.PRIMARY), *progress_parts(listed_steps, frame.now)]
         elif steps is not None and not steps.has_ended:
@@ -217,11 +222,12 @@ class ScenarioTable(FrameLines, can_focus=True):
             return [Content.assemble(("no scenario has run yet", theme.dim))]
         columns = columns_for(
             width,
-            open_loop=any(row.rate is not None for row in state.rows.values()),
+            open_loop=any((row.shown_saved or row).rate is not None for row in state.rows.values()),
             names=(distinct_name(row, state) for row in state.shown_rows),
             changed_users=(users_text(row) for row in state.shown_rows if row.changed_users),
             marks=(mark_text(row.mark) for row in state.shown_rows if row.mark is not None),
             is_idle=not state.busy,
+            has_ages=any(row.shown_saved for row in state.shown_rows),
         )
         lines = [_titles_line("key", columns, width, theme)]
         for key in self._visible_keys:
@@ -269,6 +275,8 @@ class ScenarioTable(FrameLines, can_focus=True):
             marker = f"{badge.glyph} "
             if row.verdict.reasons and not _shares_its_only_warning(row, frame.state):
                 styles["scenario"] = verdict_style(badge, theme)
+        elif (saved := row.shown_saved) is not None and saved.verdict is not None:
+            marker = f"{badge_of(saved.verdict).glyph} "
         fields["scenario"] = marker + distinct_name(row, frame.state)
         values = (
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
