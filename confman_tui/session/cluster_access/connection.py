@@ -187,6 +187,7 @@ class ClusterConnection(MonitoredCluster):
     def use_settings(self, settings: Settings) -> None:
         """Take over the parameters that the user has changed for the next runs."""
         self.dataset.settings = settings
+        self._settings = replace(self._settings, request_timeout_s=settings.request_timeout_s)
 
     def make_cpu_meter(self) -> CpuMeter:
         local_cluster = self.local_cluster

@@ -15,12 +15,11 @@ from confman_tui.settings.values import MAX_RATE, MAX_USERS, MIN_RATE
 
 
 def configure(session: Session, chosen: NextRuns) -> None:
-    """Use the parameters that the dashboard can edit for the next runs. If ``--reads`` or ``--writes`` selects nodes,
-    any routing other than ``healthy`` gets a warning and is not applied."""
+    """Use the parameters that the dashboard can edit for the next runs. If ``--writes`` selects nodes, any routing
+    other than ``healthy`` gets a warning and is not applied."""
     changes = chosen.edited_values()
-    directed = {session.settings.reads, session.settings.writes} - {ReadRouting.ALL, None}
-    if directed and chosen.routing not in (None, Routing.HEALTHY):
-        session.notice(f"routing {chosen.routing} uses all nodes: start without --reads and --writes", Level.WARNING)
+    if session.settings.writes not in (None, ReadRouting.ALL) and chosen.routing not in (None, Routing.HEALTHY):
+        session.notice(f"routing {chosen.routing} uses all nodes: start without --writes", Level.WARNING)
         del changes["routing"], changes["keepalive_s"]
     session.settings = replace(session.settings, **changes)
     if session.connection is not None:

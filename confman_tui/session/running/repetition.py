@@ -46,8 +46,11 @@ def with_repeat_command(session: Session, run: ScenarioRun, result: ScenarioResu
 def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
     """Return the settings of a command that has only this run, or its drill, sweep or capacity search."""
     plan = run.plan
-    # the request timeout in effect follows from the others
-    settings = replace(run.settings, request_timeout_s=session.settings.request_timeout_s)
+    settings = run.settings
+    # The system's default needs no flag. The session's own value may be a later one, from the dashboard's form.
+    is_default = settings.request_timeout_s == session.cluster.system.facts.request_timeout_s
+    if is_default and settings.request_timeout_s != session.settings.request_timeout_s:
+        settings = replace(settings, request_timeout_s=None)
     if plan.scenario == DRILL_NAME:
         return replace(settings, command=DRILL)
     if session.saver.is_in_sweep:
