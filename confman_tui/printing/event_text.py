@@ -86,6 +86,8 @@ def _notice_line(event: Event, now: float) -> EventLine | None:
             glyph = {Level.INFO: "·", Level.WARNING: "▲", Level.ERROR: "✗"}[event.level]
             topic = Topic.RUNS if event.level is Level.INFO else Topic.PROBLEMS
             return EventLine(event.at, glyph, event.text, topic, event.level)
+        case PhaseChanged(phase=Phase.WARMING):
+            return EventLine(event.at, "▸", f"{event.phase}: {event.detail}", Topic.RUNS)
         case PhaseChanged(phase=Phase.OFFLINE):
             return EventLine(event.at, "✗", event.detail or "no cluster", Topic.PROBLEMS, Level.ERROR)
         case LeftoversFound(namespaces) if namespaces:

@@ -32,5 +32,6 @@ async def test_they_apply_to_the_next_run_only_and_are_saved_and_repeated_with_i
         ("new cache", 5.0, "leader", "healthy"),
         ("", 2.0, "all", "pinned"),
     ]
-    for flag in ("--reads leader", "--request-timeout 5s", "--label 'new cache'"):
+    for flag in ("--reads leader", "--request-timeout 5s"):
         assert [flag in shlex.join(result.reproduce) for result in results] == [False, True, False]
+    assert "--label" not in results[1].reproduce  # or a repetition on other code would join that label's runs

@@ -1,6 +1,7 @@
 """Confman's cold nodes on this machine are warmed before they are measured, and no others."""
 
 import asyncio
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,7 @@ from confman_tui.session.events import Phase, PhaseChanged, ProgressMade, Scenar
 from confman_tui.session.running import warming
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.systems.launch import confman_launch
 from tests.support.simulation.connection import SimulatedConnection
 from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.locustfile import SimulatedLocustfile
@@ -125,6 +127,15 @@ async def test_a_run_with_faults_gets_none(cluster):
     async with open_session(f"{READ} --faults 'kill follower @0.5s' {commands}", cluster) as (session, recorded):
         await warming.warm_new_nodes(session)
     assert not warmups_in(recorded)
+
+
+async def test_the_sample_of_a_build_is_warmed_once_even_without_the_counter(cluster):
+    cluster.commits = [None] * 3
+    async with open_session("--duration 1", cluster) as (session, recorded):
+        session.is_sample = True
+        session.settings = replace(session.settings, launch_spec=confman_launch(Path("build")))
+        await run_scenarios_in_turn(session, ["read-1u", "write-1u"])
+    assert (warmups_in(recorded), cluster.warming.total()) == (1, REQUESTS)
 
 
 @pytest.mark.parametrize(

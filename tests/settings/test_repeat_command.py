@@ -94,8 +94,7 @@ def test_settings_from_variables_and_the_file_become_flags(tmp_path):
     file.write_text('demo-fsync = true\nthreshold = ["p99<1s"]\nlabel = "x"\nrounds = 9\nkill-cmd = "k {port}"\n')
     environ = {"CONFMAN_BENCH_USERS": "7", "CONFMAN_BENCH_OUTPUT_DIR": "there", "CONFMAN_BENCH_DEMO_DATA": "mine"}
     settings = settings_of("--headless --demo --scenario write-1u --json", environ, file)
-    expected = "--headless --demo --demo-fsync --scenario write-1u --users 7 --label x --threshold 'p99<1s'"
-    assert line_of(settings) == expected
+    assert line_of(settings) == "--headless --demo --demo-fsync --scenario write-1u --users 7 --threshold 'p99<1s'"
 
 
 def test_a_default_that_overrides_the_file_is_repeated(tmp_path):

@@ -205,7 +205,8 @@ class NextRuns(RunParameters):
         initial=None,
         editable=Editable("of each request, such as 5s", "per system", format="{:.10g}s".format),
     )
-    label: str | None = _option(
+    label: str | None = setting(
+        "results",
         "--label TEXT",
         LOAD_OR_WATCH | {RUNS},
         "label for these runs in the run history",

@@ -108,7 +108,7 @@ def writes_badge(frame: Frame, theme: ThemeStyles) -> Part:
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
         return _badge("▲ writes wait for a leader", theme.warn, theme, short="▲ writes wait")
-    if state.running_scenario is None:
+    if state.running_scenario is None and state.phase is not Phase.WARMING:
         return _badge("● writes succeed (idle check)", theme.good, theme, short="● writes succeed")
     return _badge("● writes succeed", theme.good, theme)
 
