@@ -52,10 +52,11 @@ def as_shown(view: ClusterView) -> ClusterView:
     followers, not as following a dead leader."""
     if view.silent_leader is None:
         return view
-    return replace(view, nodes=tuple(_as_follower(node, view.silent_leader) for node in view.nodes))
+    return replace(view, nodes=tuple(as_follower(node, view.silent_leader) for node in view.nodes))
 
 
-def _as_follower(node: NodeView, leader: str) -> NodeView:
+def as_follower(node: NodeView, leader: str) -> NodeView:
+    """Return a node's view as it would be if the silent ``leader`` had responded."""
     if node.state is NodeState.FOLLOWER_OF_DEAD and node.names_leader == leader:
         return replace(node, state=NodeState.FOLLOWER)
     if node.state is NodeState.NOT_READY and node.has_only_role:  # it was ready only by the leader's claim

@@ -57,6 +57,13 @@ def _others_in_term_of(node: NodeRecord, nodes: Iterable[NodeRecord]) -> list[No
     return [other for other in nodes if other is not node and other.responding and other.term == node.term]
 
 
+def _speaks_against(voter: NodeRecord, claimant: NodeRecord) -> bool:
+    """Return whether the voter does not follow the claimant. If a voter reports only its role, it is left without an
+    assumed leader whenever the leader misses a poll, which says nothing."""
+    lacks_assumed_leader = voter.view.has_only_role and voter.named_leader is None and voter.term <= claimant.term
+    return voter.named_leader != claimant.url and not lacks_assumed_leader
+
+
 def _is_down(node: NodeRecord) -> bool:
     return node.poll is not None and node.poll.kind is PollKind.REFUSED
 
@@ -277,7 +284,7 @@ class LeaderTracker:
         node only if it has responded since the node's first heartbeats should have reached it."""
         heartbeats_due_at = node.claim_since + _FIRST_HEARTBEATS_S
         informed = [voter for voter in self._voters if voter.responding and voter.polled_after(heartbeats_due_at)]
-        votes_against = sum(voter is not node and voter.named_leader != node.url for voter in informed)
+        votes_against = sum(voter is not node and _speaks_against(voter, node) for voter in informed)
         all_votes = len(self._voters) + self._unlisted_votes
         return all_votes - votes_against < self._quorum
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from confman_tui.cluster.states import NodeView, Poll, PollKind
+from confman_tui.cluster.states import NodeState, NodeView, Poll, PollKind
 
 NO_TERM = -1
 """Stands for an unknown term; it is lower than any real one."""
@@ -45,6 +45,8 @@ class NodeRecord(msgspec.Struct):
     """When the latest poll that arrived in order was sent, even if the node refused it."""
     last_dropped_poll: Poll | None = None
     consecutive_drops: int = 0
+    role: tuple[NodeState, int | None] | None = None
+    """The state to which `NodeView.role_since` belongs, with its term if it is the leader's."""
     refusal: PollKind | None = None
     """Set while the node has refused its polls for so long that `poll` is out of date."""
 

@@ -246,6 +246,13 @@ class NodeView:
     """False for a proxy that responds, but gets no response from any member."""
     has_only_role: bool = False
     """Whether ``names_leader`` is assumed from the nodes' roles."""
+    role_since: float | None = None
+    """When the node took the role that it last reported. Unlike ``since``, missed polls don't reset it."""
+
+    @property
+    def shown_since(self) -> float | None:
+        """The time that the user is shown beside the state. Recordings of older versions have only ``since``."""
+        return self.role_since if self.role_since is not None and self.state in HEALTHY_STATES else self.since
 
     @property
     def is_evidence(self) -> bool:

@@ -31,6 +31,7 @@ from confman_tui.cluster.leadership import LeaderTracker
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NO_TERM, NodeRecord
 from confman_tui.cluster.reported_leaders import MAX_ELECTION_TO_SERVING_S
+from confman_tui.cluster.role_since import update_role_since
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 from confman_tui.core.silence import MAX_AGE_WHILE_REFUSED_S
 
@@ -189,6 +190,8 @@ class ViewMachine:
                 self._emit_fact(FactKind.LEADER_SERVING, poll, uncertainty_s, tracker.leader, tracker.leader_term)
 
         self._update_states(node, poll, uncertainty_s)
+        for record in tracker.nodes.values():
+            update_role_since(record, tracker, self._presumed_loss, poll.sent)
         self._emit_if_elected(node, poll, uncertainty_s)
         self._emit_conflicting_claims(node, poll, uncertainty_s)
         self._update_agreed_leader(poll, uncertainty_s)

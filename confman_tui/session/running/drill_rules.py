@@ -100,6 +100,9 @@ def why_not_steady(log: FaultLog, writes: WriteStream, plan: DrillPlan, now: flo
         if node.names_leader != view.leader:
             return f"{names(node.node)} does not follow {names(view.leader)}"
     if view.leader_since is None or now - view.leader_since < plan.steady_s:
+        role_times = [node.role_since or now for node in view.nodes if node.node == view.leader]
+        if any(now - since >= plan.steady_s for since in role_times):
+            return f"{names(view.leader)} has just missed a poll"
         return f"{names(view.leader)} has led for less than {plan.steady_s:g} s"
     seconds = max(1, round(plan.steady_s))
     end = now - WRITES_LAG_S

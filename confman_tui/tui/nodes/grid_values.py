@@ -85,8 +85,8 @@ class NodeValues:
         yield NamedValue("role", card_parts.state_text(view, self._frame), f"bold {self._theme.state(view.state)}")
         if self.member is not None and not self.member.voter:
             yield self._cell("votes", "no")
-        if view.since is not None:
-            yield self._cell("since", numbers.log_time(view.since, now, 0))
+        if view.shown_since is not None:
+            yield self._cell("since", numbers.log_time(view.shown_since, now, 0))
         # An unresponsive node's silence counts from its last response, which precedes the poll that timed out.
         if view.state is NodeState.SILENT and view.last_answer is not None:
             yield self._cell("no response", f"for {numbers.short_seconds(now - view.last_answer)}")

@@ -107,8 +107,8 @@ def status_parts(frame: Frame, view: NodeView, theme: ThemeStyles) -> list[Part]
         term_rank = PartRank.SECONDARY if load else PartRank.PRIMARY
         parts.append(Part(f"term {view.term}", theme.dim, rank=term_rank))
     parts += _health_parts(frame, view.node, theme)
-    if view.since is not None and not load:
-        parts.append(Part(f"since {numbers.time_of_day(view.since, decimals=0)}", theme.dim, rank=PartRank.SUPPORTING))
+    if (since := view.shown_since) is not None and not load:
+        parts.append(Part(f"since {numbers.time_of_day(since, decimals=0)}", theme.dim, rank=PartRank.SUPPORTING))
     return parts
 
 
