@@ -175,6 +175,13 @@ class ClusterClient(BaseClient):
     ) -> Entry | None:
         """Read a key, or return None if it is missing. ``value_bytes`` is the largest expected value size. With
         ``local``, a follower must serve its own data, however stale."""
+        entry, _ = await self.get_entry_and_source(node, namespace, key, value_bytes, local=local)
+        return entry
+
+    async def get_entry_and_source(
+        self, node: str, namespace: str, key: str, value_bytes: int, *, local: bool
+    ) -> tuple[Entry | None, str]:
+        """Read a key like `get_entry`, and also return the node that responded, which a redirect may have changed."""
         read = self.system.read(namespace, key, consistency=self._consistency)
         if local and isinstance(self.system, ForwardsReads | PluginSystem):
             read = self.system.local_read(namespace, key)
@@ -182,12 +189,12 @@ class ClusterClient(BaseClient):
             node, read.request, missing_ok=True, limit=bounds.value_response_limit(value_bytes)
         )
         if response.outcome.meaning is Meaning.MISSING:
-            return None
+            return None, response.node
         try:
             value = read.value(response.body)
         except ValueError:
             raise unknown_system_error(response, self.system) from None
-        return None if value is None else Entry(namespace, key, value)
+        return None if value is None else Entry(namespace, key, value), response.node
 
     async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
         """Write a key. After a `RETRYABLE` error, the write may still have happened."""

@@ -3,6 +3,9 @@
 Polls and probe writes take capacity from the load, so normally polls are few and there is no probe during a run. Any
 sign of trouble starts fast mode: polls and probe writes every 50 ms, until writes succeed and all nodes have agreed for
 3 s. Even a few probe writes a second cost a real Confman much of its read throughput.
+
+Most trouble is a *false alarm*: a busy node has missed a poll, a request was slow, or health needed more evidence. A
+run waits those 3 s only after an *incident*: a fault, or a node that went down or reports another role, leader or term.
 """
 
 from __future__ import annotations
@@ -12,7 +15,15 @@ from enum import Enum, auto
 
 import msgspec
 
-from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, REFUSAL_STATES, ClusterView, Poll, PollKind
+from confman_tui.cluster.states import (
+    FAILED_STATES,
+    HEALTHY_STATES,
+    REFUSAL_STATES,
+    ClusterView,
+    NodeState,
+    Poll,
+    PollKind,
+)
 from confman_tui.core.silence import (
     DEFAULT_FAST_POLL_S,
     DEFAULT_POLL_S,
@@ -108,13 +119,17 @@ class PollingMode:
         self._last_trouble_at = at
         self._healthy_since: float | None = None
         self._last_poll_succeeded: dict[str, bool] = {}
+        self._last_status: dict[str, tuple[object, ...]] = {}
+        self._has_incident = False
+        self._is_run_waiting = False
 
     @property
     def fast(self) -> bool:
         return self._stage is not _Stage.NORMAL
 
-    def report_trouble(self, at: float, reason: str) -> bool:
+    def report_trouble(self, at: float, reason: str, *, is_incident: bool = False) -> bool:
         """Record an actual or expected cluster problem; return whether this started fast mode."""
+        self._has_incident |= is_incident
         self._last_trouble_at = max(self._last_trouble_at, at)
         self._healthy_since = None
         was_normal = self._stage is _Stage.NORMAL
@@ -123,6 +138,10 @@ class PollingMode:
             self.reason = reason
         return was_normal
 
+    def end_false_alarm(self) -> None:
+        """Let the present fast mode end as soon as the cluster is healthy, unless it has an incident."""
+        self._is_run_waiting = self.fast
+
     def record_poll(self, poll: Poll, changed: bool) -> bool:
         """Record a poll; return whether fast mode began. ``changed``: whether a leader, term or state changed."""
         if poll.kind.is_refusal:
@@ -130,14 +149,27 @@ class PollingMode:
         responded = poll.kind is PollKind.ANSWER
         responded_before = self._last_poll_succeeded.get(poll.node, True)
         self._last_poll_succeeded[poll.node] = responded
+        is_incident = self._has_status_changed(poll)
         if changed and not (self._stage is _Stage.STARTING and responded):
-            return self.report_trouble(poll.answered, f"{poll.node}: {_polled_state_text(poll)}")
+            reason = f"{poll.node}: {_polled_state_text(poll)}"
+            return self.report_trouble(poll.answered, reason, is_incident=is_incident)
         # only a node's first failed poll is a sign of trouble
         if responded_before and not responded:
             return self.report_trouble(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
         if responded and poll.answered - poll.sent > LATE_POLL_S:
             return self.report_trouble(poll.answered, f"{poll.node}: its answer was late")
         return False
+
+    def _has_status_changed(self, poll: Poll) -> bool:
+        """Record what the node itself reports, and return whether that is new. A timeout reports nothing."""
+        if poll.kind is PollKind.TIMEOUT:
+            return False
+        # The leader of a node that names none is assumed, and is gone whenever that leader misses a poll.
+        opinion = () if poll.has_only_role else (poll.ready, poll.leader)
+        status = (poll.kind, poll.role, poll.term, *opinion)
+        has_changed = self._last_status.get(poll.node, status) != status
+        self._last_status[poll.node] = status
+        return has_changed
 
     def on_late_poll(self, node: str, at: float) -> bool:
         return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
@@ -153,8 +185,12 @@ class PollingMode:
             return False
         if self._healthy_since is None:
             self._healthy_since = at
-        if self._stage is _Stage.STARTING or at - self._healthy_since >= HEALTHY_BEFORE_NORMAL_MODE_S:
+        was_false_alarm = not self._has_incident and all(node.state is not NodeState.SILENT for node in view.nodes)
+        may_end_at_once = self._stage is _Stage.STARTING or (self._is_run_waiting and was_false_alarm)
+        if may_end_at_once or at - self._healthy_since >= HEALTHY_BEFORE_NORMAL_MODE_S:
             self._stage = _Stage.NORMAL
+            self._has_incident = False
+            self._is_run_waiting = False
         return not self.fast
 
 

@@ -10,13 +10,14 @@ in. The other methods tell the rest of the program what our own faults explain: 
 or an election.
 
 Example: n3 is killed at 100 s, while the leader's commit index is 500. Its cycle is in `awaiting_undo` until the
-restart at 102 s. It stays in `unrecovered` until n3 follows the leader, has applied entry 500 and has its vote.
+restart at 102 s. It stays in `unrecovered` until n3 follows the leader, has its vote, and has applied entry 500 and
+then a new one (`faults.recovery_steps`).
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.health.tracker import HealthTracker
@@ -25,6 +26,7 @@ from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeStat
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTimeLimits, FaultTransition
+from confman_tui.faults.recovery_steps import CatchUpReport, CatchUpState
 from confman_tui.settings.faults.kinds import (
     UNDONE_BY,
     FaultKind,
@@ -71,6 +73,8 @@ class FaultLog:
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
         """The steps that `take_transitions` has not yielded yet."""
         self.log_positions = LogPositions()
+        self.catch_up_of: Callable[[str, float], CatchUpReport] | None = None
+        """Returns what is known at some time of a node's catching up. Set by whoever times the recoveries."""
         self._blamed: set[FaultCycle] = set()
         """The cycles to which the loss of a leader has been attributed already."""
 
@@ -147,8 +151,32 @@ class FaultLog:
             # commit index (0: unknown). The durability check reports the lost writes.
             target = min(cycle.missed_index, self.log_positions.committed or cycle.missed_index)
             lagging = self.log_positions.is_behind(cycle.node, target)
-            self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
+            catch_up = self._catch_up_in(cycle, in_effect)
+            self._changes.extend((cycle, change) for change in cycle.observe(view, lagging, catch_up))
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
+
+    def _catch_up_in(self, cycle: FaultCycle, in_effect: list[FaultCycle]) -> CatchUpReport:
+        """Return what is known of the catching up of the cycle's node.
+
+        - If the fault is still in effect, the node may be about to return by itself. Its evidence begins only then.
+        - If another fault disturbs the node, such as a delay, the node can't be blamed for lagging.
+        - If the node is no longer read, its health may show that it applies the log by now.
+        """
+        if self.catch_up_of is None:
+            return CatchUpReport()
+        if cycle.ended_at is None:
+            return CatchUpReport(CatchUpState.AWAITED)
+        if any(cycle.node in other.fault.nodes for other in in_effect):
+            return CatchUpReport()
+        report = self.catch_up_of(cycle.node, self.view.at)
+        if report.state is CatchUpState.LAST_SEEN_BEHIND:
+            members = self.health.assess(self.view).members
+            if any(member.endpoint == cycle.node and member.evidence.progresses for member in members):
+                return CatchUpReport()
+        return report
+
+    def has_time_to_recover(self, node: str) -> bool:
+        return any(not cycle.overdue_reason for cycle in self.unrecovered(node))
 
     def _restart_recovery_limits(self, fault_seen_at: float) -> None:
         """Give every node its full time to recover again, if that time counts only once no fault is left."""

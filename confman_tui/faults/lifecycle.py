@@ -22,6 +22,7 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.logged_errors import ErrorTally
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
 from confman_tui.core.silence import FAULT_SILENCE_S
+from confman_tui.faults.recovery_steps import CatchUpReport, CatchUpState
 from confman_tui.settings.faults.kinds import FaultKind
 
 EFFECT_WITHIN_S = 5.0
@@ -40,6 +41,8 @@ _SIGNAL_DELAY_S = 0.1
 """How long a process may still respond after it was signalled."""
 _STAYS_STOPPED_S = 0.25
 """A parent that continues its stopped child, as tmux does with a pane's command, has done so by then."""
+_BRIEF_LAG_S = 1.0
+"""A sound follower gets each write a moment after its acknowledgement, which does not delay its recovery."""
 
 
 class FaultTransition(Enum):
@@ -126,8 +129,9 @@ class FaultCycle:
     missed_index: int = 0
     """The leader's commit index when the node was last down, which it must catch up to; 0 if not reported."""
     caught_up_at: float | None = None
+    """When the node followed the leader and had caught up or, if nothing can show that, was not seen to be behind."""
     recovered_at: float | None = None
-    """When the node had caught up and, if it was a voter before the fault, had become a voter again."""
+    """When, after ``caught_up_at``, a node that was a voter before the fault had become a voter again."""
     unrecovered_reason: str = ""
     """Why the node has not recovered yet, such as ``not ready``."""
     overdue_reason: str = ""
@@ -153,6 +157,8 @@ class FaultCycle:
     _was_refused: bool = False
     """Whether the node refused a connection. Unlike silence, that shows that its process had ended."""
     _down_at: float | None = None
+    _back_since: float | None = None
+    """Since when the polls have shown the node as recovered, whatever the evidence of its catching up."""
     _recovery_wait_started_at: float = 0.0
     """The time from which the recovery's time limit counts; it is reset at each stage of the recovery."""
 
@@ -248,8 +254,9 @@ class FaultCycle:
         if self.open and self.ended_at is not None:
             self.overdue_reason = "it crashed"
 
-    def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
-        """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind.
+    def observe(self, view: ClusterView, lagging: bool, catch_up: CatchUpReport) -> Iterator[FaultTransition]:
+        """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log still lacks entries
+        that it missed. ``catch_up`` says whether it has shown a newer one.
 
         One view may complete several stages, so they are checked in order. A fault without an effect gets no further
         than that stage: the node has nothing to recover from.
@@ -282,7 +289,7 @@ class FaultCycle:
             yield FaultTransition.RETURNED_EARLY
         if self.ended_at is not None:
             yield from self._observe_undo(view, back)
-            yield from self._observe_recovery(view, self.ended_at, lagging)
+            yield from self._observe_recovery(view, self.ended_at, lagging, catch_up)
 
     def needs_observation(self, now: float) -> bool:
         """Return whether further calls of `observe` can still change this cycle's state."""
@@ -403,7 +410,9 @@ class FaultCycle:
         unseen = self.recovery_blocked or unproven or (node.last_answer or 0.0) <= ended_at
         return "not seen to recover" if unseen else ""
 
-    def _observe_recovery(self, view: ClusterView, ended_at: float, lagging: bool) -> Iterator[FaultTransition]:
+    def _observe_recovery(
+        self, view: ClusterView, ended_at: float, lagging: bool, catch_up: CatchUpReport
+    ) -> Iterator[FaultTransition]:
         """Record the node's recovery after the fault has ended, or yield OVERDUE once it takes too long.
 
         The node must catch up and then, if it was a voter, have its vote again. Each stage gets
@@ -411,14 +420,26 @@ class FaultCycle:
         vote is overdue at 150 s. An overdue node can still recover; `late_reason` then keeps why it was late.
 
         The time starts anew for as long as another of our faults blocks the recovery. After a failed undo, the limit is
-        at most `EFFECT_WITHIN_S`.
+        at most `EFFECT_WITHIN_S`. A node that only awaits evidence of its catching up does not become overdue, and that
+        wait is no part of its recovery time.
         """
         self.unrecovered_reason = self._why_not_caught_up(view, ended_at, lagging)
+        has_its_vote = not self.was_voter or bool(view.membership.votes([self.node]))
+        self._back_since = (self._back_since or view.at) if has_its_vote and not self.unrecovered_reason else None
+        if not self.unrecovered_reason and catch_up.state is CatchUpState.AWAITED:
+            self.unrecovered_reason = "not seen to catch up"
+            return
+        if not self.unrecovered_reason and catch_up.state in (CatchUpState.BEHIND, CatchUpState.LAST_SEEN_BEHIND):
+            self.unrecovered_reason = "without the latest writes"
+            if view.at - (self._back_since or view.at) > _BRIEF_LAG_S:
+                self._back_since = view.at
         if not self.unrecovered_reason:
+            back_at = max(self._back_since or view.at, catch_up.caught_up_at or 0.0)
             if self.caught_up_at is None:
-                self.caught_up_at = self._recovery_wait_started_at = view.at
-            if not self.was_voter or view.membership.votes([self.node]):
-                self.recovered_at = view.at
+                self.caught_up_at = back_at
+                self._recovery_wait_started_at = view.at
+            if has_its_vote:
+                self.recovered_at = back_at
                 self.late_reason = self.overdue_reason
                 self.overdue_reason = ""
                 return

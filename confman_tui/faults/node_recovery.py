@@ -26,7 +26,7 @@ class NodeRecovery:
     follows_s: float | None = None
     """Seconds until the node was ready and followed the leader in its term."""
     caught_up_s: float | None = None
-    """Seconds until the node followed the leader and served a read that was not stale."""
+    """Seconds until the node followed the leader and had what it missed; None unless it then showed a new entry."""
     uncertainty_s: float = 0.0
     """Each step may have happened this much earlier: the longest time between two observations of the node."""
     dip_s: float | None = None

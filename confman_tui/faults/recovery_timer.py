@@ -1,39 +1,34 @@
 """Times a node's recovery from a fault, and measures its impact on the cluster. No I/O.
 
-A recovery begins when a node is restarted, resumed or healed. Its *steps* are: the node responds, follows the leader,
-and has caught up. Its *impact* is what the node's return does to the clients: a dip in the write throughput, failed
-writes, or an election. The session passes faults, polls, operations and elections to `RecoveryTimer`, and collects the
-results with `tick`.
-
-A read is *fresh* if it returns a value at least as new as the latest write that was acknowledged before it was sent.
+A recovery begins when a node is restarted, resumed or healed. `RecoverySteps` times its *steps*. Its *impact* is what
+the node's return does to the clients: a dip in the write throughput, failed writes, or an election. The session passes
+faults, polls, operations and elections to `RecoveryTimer`, and collects the results with `tick`.
 """
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from math import sqrt
 
 import msgspec
 
-from confman_tui.cluster.caught_up import LogPositions, why_behind
+from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 from confman_tui.cluster.downtime.write_stream import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.recovery import BASELINE_S, RECOVERED_SHARE, measuring_span_s, rate_before
-from confman_tui.cluster.states import ClusterView, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.faults.recovery_steps import CatchUpReport, RecoveryReads, RecoverySteps
+from confman_tui.history.operation import Operation
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 
 STEPS_LIMIT_S = 60.0
-"""A recovery's steps (responding, following the leader, catching up) that take longer than this stay unknown."""
-READS_LIMIT_S = 5.0
-"""How long to wait for a first read from a node that already follows the leader."""
+"""A recovery's steps (responding, following the leader, catching up) that take longer than this stay unknown,
+unless the node follows the leader, and is still waited for."""
 ATTRIBUTION_WINDOW_S = 2.0
 """A throughput dip or an election that begins this soon after the last step is attributed to the recovery."""
 DIP_LIMIT_S = 30.0
@@ -42,67 +37,21 @@ DIP_GRACE_S = 0.5
 """A throughput dip counts as over only once it has been absent for this long."""
 MIN_STANDARD_DEVIATIONS = 3.0
 """A shortfall of writes below this many standard deviations of a Poisson process is ignored as chance."""
-_MAX_RECENT_WRITES_PER_KEY = 64
 
 
 class _RecoveryMeasurement(msgspec.Struct):
-    """A recovery being measured, in clock times. Its steps are: the node responded, followed the leader, applied what
-    it had missed, and served a fresh read. Throughput dips and elections up to `attribute_until` are its impact."""
+    """A recovery being measured, in clock times. Throughput dips and elections up to `attribute_until` are its
+    impact."""
 
     recovery: NodeRecovery
+    steps: RecoverySteps
     steady_from: float | None
     """The start of the period of steady write rate before the recovery; None if the rate was not steady."""
-    missed_index: int = 0
-    """The leader's commit index when the fault ended; 0 if the system reports none."""
-    fault: Fault | None = None
-    behind: bool = False
-    """Whether the node has yet to apply `missed_index`. A fresh read proves nothing then: it may be forwarded."""
-    applied_at: float | None = None
-    index_read_at: float = 0.0
-    responded_at: float | None = None
-    followed_at: float | None = None
-    has_only_role: bool = False
-    """Whether the node names no leader, so that only its catching up shows that it follows one."""
-    fresh_read_at: float | None = None
-    last_poll_sent_at: float = 0.0
-    last_checked_read_at: float = 0.0
-    uncertainty_s: float = 0.0
-    reads_seen: int = 0
+    fault: Fault | None
     election: Election | None = None
     next_fault_at: float | None = None
     steps_reported: bool = False
     attribute_until: float = 0.0
-    recent_writes: dict[str, deque[tuple[float, int]]] = msgspec.field(default_factory=dict)
-    """The latest (acknowledged at, value) writes of each key that is used to test whether reads are fresh."""
-
-    def with_timings(self) -> NodeRecovery:
-        """Return the recovery with the times of the steps seen so far, in seconds after the undo.
-
-        A node has caught up once it follows the leader, has applied what it missed (if the system reports that), and
-        has served a fresh read. No single sign is enough:
-
-        - A node may forward reads. If its reads are fresh after 0.15 s, but it reaches `missed_index` only after 8.1 s,
-          it has caught up after 8.1 s.
-        - A node may follow the leader and still refuse reads. So the applied index replaces the fresh read only if no
-          read was sent to the node.
-        """
-        found = self.recovery
-        evidence = self.fresh_read_at or (None if self.reads_seen else self.applied_at)
-        caught_up = None
-        if evidence is not None and self.followed_at is not None and not self.behind:
-            caught_up = max(evidence, self.followed_at, self.applied_at or evidence)
-        followed = self.followed_at
-        if self.has_only_role and caught_up is not None:
-            followed = caught_up
-        seconds = [None if at is None else at - found.at for at in (self.responded_at, followed, caught_up)]
-        return replace(
-            found, answers_s=seconds[0], follows_s=seconds[1], caught_up_s=seconds[2], uncertainty_s=self.uncertainty_s
-        )
-
-    def record_step(self, at: float, previous_observation: float) -> float:
-        """Widen `uncertainty_s` to the time between the previous observation and a step seen ``at``; return ``at``."""
-        self.uncertainty_s = max(self.uncertainty_s, at - max(previous_observation, self.recovery.at))
-        return at
 
 
 class RecoveryTimer:
@@ -113,19 +62,24 @@ class RecoveryTimer:
     """
 
     def __init__(self, writes: WriteStream) -> None:
+        self.is_awaited: Callable[[str], bool] = lambda node: False
+        """Returns whether a node still has time to recover. Set by whoever injects the faults."""
         self._writes = writes
         self._log_positions = LogPositions()
+        self._steps_by_node: dict[str, RecoverySteps] = {}
+        """The steps since each node's latest fault ended. They outlast their timing, since a node may catch up late."""
         self._active_faults: dict[str, Fault] = {}
         self._open_recoveries: list[_RecoveryMeasurement] = []
         self._load_since = float("-inf")
         self._undisturbed_since = float("-inf")
         self._open_election: Election | None = None
 
-    def on_fault(self, fault: Fault) -> None:
-        """Begin to time a recovery if ``fault`` is an undo. A new fault ends the period in which the impact of the open
-        recoveries is measured."""
+    def on_fault(self, fault: Fault, reads: RecoveryReads = RecoveryReads.NONE) -> None:
+        """Begin to time a recovery if ``fault`` is an undo, after which the node gets these ``reads``. A new fault ends
+        the period in which the impact of the open recoveries is measured."""
         if fault.kind in ALL_FAULTS:
             self._active_faults.setdefault(fault.node, fault)
+            self._steps_by_node.pop(fault.node, None)
             for timing in self._open_recoveries:
                 timing.next_fault_at = fault.at if timing.next_fault_at is None else timing.next_fault_at
             return
@@ -133,15 +87,15 @@ class RecoveryTimer:
         kind, away_s = (None, None) if hurt is None else (hurt.kind, fault.at - hurt.at)
         found = NodeRecovery(fault.node, fault.at, kind, fault.by, away_s)
         steady_from = max(self._load_since, self._undisturbed_since) if self._open_election is None else None
-        self._open_recoveries.append(
-            _RecoveryMeasurement(found, steady_from, self._log_positions.committed, fault=hurt)
-        )
+        steps = RecoverySteps(fault.node, fault.at, self._log_positions.committed, reads)
+        self._steps_by_node[fault.node] = steps
+        self._open_recoveries.append(_RecoveryMeasurement(found, steps, steady_from, hurt))
 
     def _drop_failed_start(self, undo: Fault) -> Fault | None:
         """Forget an earlier restart to which the node has never responded, and return the fault that it was to end."""
         for timing in self._open_recoveries if undo.kind is FaultKind.RESTART else ():
             found = timing.recovery
-            if found.node == undo.node and timing.responded_at is None and not timing.steps_reported:
+            if found.node == undo.node and timing.steps.responded_at is None and not timing.steps_reported:
                 self._open_recoveries.remove(timing)
                 return timing.fault
         return None
@@ -177,58 +131,27 @@ class RecoveryTimer:
     def record_poll(self, poll: Poll, view: ClusterView) -> None:
         """Update the recoveries' step times from a poll, which ``view`` already reflects."""
         self._log_positions.record_poll(poll, view)
-        for timing in self._open_recoveries:
-            if timing.steps_reported or poll.node != timing.recovery.node:
-                continue
-            if poll.kind is PollKind.ANSWER and poll.answered >= timing.recovery.at:
-                # A poll sent before the fault ended shows that the node responds, but not its current state.
-                if timing.responded_at is None:
-                    timing.responded_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
-                self._record_applied_index(timing, poll)
-                is_of_now = poll.sent >= timing.recovery.at
-                if timing.followed_at is None and is_of_now and not why_behind(view, view.node(poll.node)):
-                    timing.has_only_role = poll.has_only_role
-                    timing.followed_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
-            timing.last_poll_sent_at = poll.sent
-
-    def _record_applied_index(self, timing: _RecoveryMeasurement, poll: Poll) -> None:
-        if timing.applied_at is not None or not timing.missed_index:
-            return
-        timing.behind = self._log_positions.is_behind(poll.node, timing.missed_index)
-        if poll.vitals is not None and poll.vitals.applied_index is not None:
-            if not timing.behind:
-                timing.applied_at = timing.record_step(poll.answered, timing.index_read_at)
-            timing.index_read_at = poll.sent
+        for steps in self._unfinished_steps():
+            steps.record_poll(poll, view)
 
     def on_operation(self, operation: Operation) -> None:
-        for timing in self._open_recoveries:
-            if operation.kind is Kind.REGISTER_WRITE:
-                if operation.outcome is WriteOutcome.ACKNOWLEDGED:
-                    writes = timing.recent_writes.setdefault(operation.key, deque(maxlen=_MAX_RECENT_WRITES_PER_KEY))
-                    writes.append((operation.end, operation.value))
-            elif operation.node == timing.recovery.node and not timing.steps_reported:
-                self._on_read(timing, operation)
+        for steps in self._unfinished_steps():
+            steps.record_operation(operation)
 
-    def _on_read(self, timing: _RecoveryMeasurement, read: Operation) -> None:
-        at = timing.recovery.at
-        if read.ok and at <= read.end < (timing.responded_at or float("inf")):
-            # A read waits for its response longer than a poll, which a node that is starting may miss.
-            timing.responded_at = timing.record_step(read.end, timing.last_poll_sent_at)
-        if read.start < at:
-            return
-        timing.reads_seen += 1
-        known = (value for end, value in timing.recent_writes.get(read.key, ()) if end <= read.start)
-        newest = max(known, default=0)
-        if read.ok and timing.fresh_read_at is None and 0 < newest <= read.value:
-            timing.fresh_read_at = timing.record_step(read.end, timing.last_checked_read_at)
-        if newest or not read.ok:
-            timing.last_checked_read_at = read.start
+    def _unfinished_steps(self) -> list[RecoverySteps]:
+        timed = (timing.steps for timing in self._open_recoveries if not timing.steps_reported)
+        return [steps for steps in {*timed, *self._steps_by_node.values()} if steps.caught_up_at is None]
+
+    def catch_up_of(self, node: str, now: float) -> CatchUpReport:
+        """Return what is known of the node's catching up since its latest fault ended."""
+        steps = self._steps_by_node.get(node)
+        return CatchUpReport() if steps is None else steps.report(now)
 
     def partial_recovery(self, undo: Fault) -> NodeRecovery | None:
         """Return the step times measured so far for the recovery that began with ``undo``; None once it is complete."""
         for timing in self._open_recoveries:
             if (timing.recovery.node, timing.recovery.at) == (undo.node, undo.at):
-                return timing.with_timings()
+                return timing.recovery if timing.steps_reported else timing.steps.added_to(timing.recovery)
         return None
 
     def tick(self, now: float) -> tuple[NodeRecovery, ...]:
@@ -240,7 +163,8 @@ class RecoveryTimer:
     def _new_results(self, now: float) -> Iterator[NodeRecovery]:
         for timing in self._open_recoveries:
             if not timing.steps_reported and self._step_timing_done(timing, now):
-                timing.recovery = timing.with_timings()
+                timing.recovery = timing.steps.added_to(timing.recovery)
+                timing.steps.is_read = False
                 timing.steps_reported = True
                 timing.attribute_until = timing.recovery.at + (timing.recovery.total_s or 0.0) + ATTRIBUTION_WINDOW_S
                 yield timing.recovery
@@ -249,12 +173,11 @@ class RecoveryTimer:
                 yield cost
 
     def _step_timing_done(self, timing: _RecoveryMeasurement, now: float) -> bool:
-        if timing.followed_at is not None and not timing.behind:
-            unread = timing.reads_seen == 0 and now - timing.followed_at > READS_LIMIT_S
-            if timing.fresh_read_at is not None or unread:
-                return True
-        again = timing.recovery.node in self._active_faults
-        return again or now - timing.recovery.at > STEPS_LIMIT_S
+        node = timing.recovery.node
+        if timing.steps.are_complete(now) or node in self._active_faults:
+            return True
+        may_yet_catch_up = timing.steps.followed_at is not None and self.is_awaited(node)
+        return now - timing.recovery.at > STEPS_LIMIT_S and not may_yet_catch_up
 
     # -- impact on the cluster
 

@@ -154,8 +154,13 @@ def _finding_of(
 
 def with_unproven_recoveries(finding: Finding, recoveries: Sequence[NodeRecovery]) -> Finding:
     """Return a finding on faults or recoveries that tells which nodes came back, but were not seen to catch up."""
+    latest = {recovery.node: recovery for recovery in recoveries}
+    # A recovery that the node's next fault has cut short before it followed the leader is completed by the later one.
     unproven = [
-        recovery.node for recovery in recoveries if recovery.follows_s is not None and recovery.caught_up_s is None
+        recovery.node
+        for recovery in recoveries
+        if recovery.caught_up_s is None
+        if recovery.follows_s is not None or latest[recovery.node].caught_up_s is None
     ]
     statements = []
     for saved in finding.statements:

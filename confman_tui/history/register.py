@@ -32,6 +32,9 @@ DEFAULT_PACE = RegisterPace()
 WRITER = 0
 READER = 1
 """Values of `Operation.client`: the writer, which also reads from the nodes in turn, and a node's dedicated reader."""
+OWN_COPY_READER = 2
+"""The `Operation.client` of a read that a recovering node has served from its own data, or failed to. No history has
+such a read."""
 INVALID_VALUE = 1 << 40
 """`Operation.value` of a read that returned something other than a register's value. Writes count up from 1."""
 NOT_READY = 1

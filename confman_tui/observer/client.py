@@ -27,6 +27,7 @@ from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, sta
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
+    EndFalseAlarm,
     EndRecoveryTracking,
     MembersRead,
     ModeChanged,
@@ -252,8 +253,11 @@ class Observer:
 
     # -- slow and fast polling
 
-    def poll_faster(self, reason: str) -> None:
-        self._send(PollFaster(reason))
+    def poll_faster(self, reason: str, *, is_incident: bool = False) -> None:
+        self._send(PollFaster(reason, is_incident))
+
+    def end_false_alarm(self) -> None:
+        self._send(EndFalseAlarm())
 
     def fast_polling_seconds(self) -> float:
         """Return how long polling has been fast in total, up to now."""
@@ -272,6 +276,11 @@ class Observer:
         self._send(ScrapeAll())
 
     # -- the probe
+
+    @property
+    def may_write(self) -> bool:
+        """Whether the observer may send writes of its own: the probe was started, and is not off."""
+        return self._probing and self._options.pace.probe_s != 0
 
     def start_probe(self) -> None:
         self._probing = True

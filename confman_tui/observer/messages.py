@@ -67,6 +67,12 @@ class PollFaster(msgspec.Struct, frozen=True, tag=True):
     """Switch to fast polling, because of a current or expected problem."""
 
     reason: str
+    is_incident: bool = False
+    """Whether the problem is certain, as a fault is, and not only suspected."""
+
+
+class EndFalseAlarm(msgspec.Struct, frozen=True, tag=True):
+    """A run is waiting: end fast polling as soon as the cluster is healthy, unless there has been an incident."""
 
 
 class StartRegisters(msgspec.Struct, frozen=True, tag=True):
@@ -106,6 +112,7 @@ ToObserver = (
     | StopProbe
     | SetWriteLogging
     | PollFaster
+    | EndFalseAlarm
     | StartRegisters
     | SetRegistersPaused
     | StopRegisters

@@ -12,6 +12,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.register import RegisterPace
 from confman_tui.observer.messages import ObserverOptions, OperationEnded
 from confman_tui.observer.reports import Outbox
+from confman_tui.systems.plugins.adapter import reads_own_copies
 from confman_tui.workloads.registers import REQUEST_TIMEOUT_S, RegisterWorkload
 
 RECOVERY_WRITES_PER_S = 10.0
@@ -92,7 +93,14 @@ class RegisterWorkloads:
         )
         client.set_aliases(self._node_aliases)
         workload = RegisterWorkload(
-            client, nodes, self._write_candidates, self._report, run_id=run_id, pace=pace, clock=self._clock
+            client,
+            nodes,
+            self._write_candidates,
+            self._report,
+            run_id=run_id,
+            pace=pace,
+            clock=self._clock,
+            reads_back_own_copy=name != _RUN_WORKLOAD_NAME and reads_own_copies(client.system),
         )
         workload.start()
         self._running[name] = workload, client

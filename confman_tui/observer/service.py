@@ -50,6 +50,7 @@ from confman_tui.observer.follower_checks import FollowerChecker
 from confman_tui.observer.member_checks import MemberChecker
 from confman_tui.observer.member_tracker import BalancerDetector, MemberTracker, VoterListReader
 from confman_tui.observer.messages import (
+    EndFalseAlarm,
     EndRecoveryTracking,
     MembersRead,
     ModeChanged,
@@ -225,8 +226,10 @@ class ObserverService:
                 self._run_in_progress = enabled  # the program has the probe's writes logged during runs
                 self._probe.recording = enabled
                 self._update_intervals()
-            case PollFaster(reason):
-                self._poll_faster(reason)
+            case PollFaster(reason, is_incident):
+                self._poll_faster(reason, is_incident=is_incident)
+            case EndFalseAlarm():
+                self._polling_mode.end_false_alarm()
             case StartRegisters(run_id):
                 await self._registers.start(run_id, self._view_machine.membership.serving, fast=self._polling_mode.fast)
             case SetRegistersPaused(is_paused):
@@ -239,7 +242,7 @@ class ObserverService:
                     self._scraper.scrape_all(self._view_machine.view(self._clock()).responding)
             case TrackRecovery(node, run_id):
                 self._recovering_nodes.add(node)
-                self._poll_faster(f"{node} returns")
+                self._poll_faster(f"{node} returns", is_incident=True)
                 if self._may_write:
                     await self._registers.track_recovery(node, run_id)
             case EndRecoveryTracking(node):
@@ -317,8 +320,8 @@ class ObserverService:
             return self._probe_write_reporter.last_effective_start()
         return self._probe_write_reporter.last_started()
 
-    def _poll_faster(self, reason: str) -> None:
-        if self._polling_mode.report_trouble(self._clock(), reason):
+    def _poll_faster(self, reason: str, *, is_incident: bool = False) -> None:
+        if self._polling_mode.report_trouble(self._clock(), reason, is_incident=is_incident):
             self._on_polling_mode_changed()
 
     def _on_late_poll(self, node: str) -> None:

@@ -22,6 +22,7 @@ from confman_tui.results.timeline.incident_text import (
     election_text,
     recovery_impact_text,
     recovery_steps_text,
+    recovery_verb,
     where_writes_stalled_text,
 )
 from confman_tui.results.timeline.run_timeline import shown_elected_at
@@ -182,6 +183,6 @@ def node_recovery_line(recovery: NodeRecovery, names: NodeNames) -> EventLine | 
         impact = recovery_impact_text(recovery)
         if not impact or recovery.election_s is not None:
             return None
-        return EventLine(at, "↘", f"while {node} recovered: {impact}", Topic.CLUSTER, Level.WARNING)
+        return EventLine(at, "↘", f"while {node} {recovery_verb(recovery)}: {impact}", Topic.CLUSTER, Level.WARNING)
     level = Level.INFO if recovery.follows_s is not None else Level.WARNING
     return EventLine(at, "←", f"recovery of {node}: {recovery_steps_text(recovery)}", Topic.CLUSTER, level)

@@ -188,6 +188,8 @@ def _drill_round_line(round_: DrillRound, names: NodeNames, now: float) -> Event
     back = ""
     if round_.return_s is not None:
         back = f", back after {numbers.short_seconds(round_.return_s)}"
+        if round_.back is not None and not round_.has_caught_up:
+            back += " but not seen to catch up"
     elif round_.no_return:
         back = f"; {names(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
     if not round_.judged:

@@ -443,7 +443,8 @@ class DrillRound:
     ok_per_tenth: tuple[tuple[float, int], ...] = ()
     """(seconds since the fault, acknowledged writes) for each 100 ms, to draw the round's throughput graph."""
     return_s: float | None = None
-    """Recovery time: seconds from the end of the fault until the node had caught up; None if not seen."""
+    """Recovery time: seconds from the end of the fault until the node had caught up or, if nothing could show that,
+    followed the leader; None if not seen."""
     no_return: str = ""
     """Why the node did not recover in time; empty if it did or was not waited for."""
     back: NodeRecovery | None = None
@@ -465,6 +466,10 @@ class DrillRound:
     """How many users had a failed request or waited for at least a second."""
     stall_unfinished: bool = False
     """Whether ``client_stall_s`` is a lower bound, because the stall's end was not seen."""
+
+    @property
+    def has_caught_up(self) -> bool:
+        return self.back is not None and self.back.caught_up_s is not None
 
     @property
     def is_last(self) -> bool:

@@ -16,7 +16,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
-from confman_tui.history.register import INVALID_VALUE, READER, WRITER, RegisterPace
+from confman_tui.history.register import INVALID_VALUE, OWN_COPY_READER, READER, WRITER, RegisterPace
 from confman_tui.history.write_outcome import WriteOutcome
 
 REQUEST_TIMEOUT_S = 2.0
@@ -55,8 +55,11 @@ class RegisterWorkload:
         run_id: str,
         pace: RegisterPace,
         clock: Clock,
+        reads_back_own_copy: bool = False,
     ) -> None:
-        """``write_targets`` returns at least one node, the preferred first; ``report`` receives finished operations."""
+        """``write_targets`` returns at least one node, the preferred first; ``report`` receives finished operations.
+        With ``reads_back_own_copy``, the read after each write is of the node's own data, however stale."""
+        self._read_back_client = OWN_COPY_READER if reads_back_own_copy else WRITER
         self._client = client
         self._nodes = tuple(nodes)
         self._write_targets = write_targets
@@ -116,7 +119,7 @@ class RegisterWorkload:
             key = next(keys)
             value += 1
             if await self._write(key, value) is WriteOutcome.ACKNOWLEDGED:
-                await self._read(key, WRITER, next(turn))
+                await self._read(key, self._read_back_client, next(turn))
 
     async def _write(self, key: str, value: int) -> WriteOutcome:
         node, outcome = self._write_targets()[0], WriteOutcome.UNKNOWN
@@ -145,7 +148,9 @@ class RegisterWorkload:
         value, outcome = NO_VALUE, WriteOutcome.ACKNOWLEDGED
         try:
             async with asyncio.timeout(REQUEST_TIMEOUT_S):
-                entry = await self._client.get_entry(node, REGISTER_NAMESPACE, key, MAX_VALUE_BYTES)
+                entry, source = await self._client.get_entry_and_source(
+                    node, REGISTER_NAMESPACE, key, MAX_VALUE_BYTES, local=client_id == OWN_COPY_READER
+                )
         except (TimeoutError, ClusterError) as error:
             if isinstance(error, RefusalError) or (
                 isinstance(error, UnreachableError) and error.kind is PollKind.NOT_SENT
@@ -153,6 +158,8 @@ class RegisterWorkload:
                 return  # a refusal, or a problem of this machine, says nothing about the node
             outcome = WriteOutcome.REFUSED
         else:
+            if client_id == OWN_COPY_READER and source != node:
+                client_id = WRITER
             if entry is not None:
                 value = parse_register_value(self._run_id, entry.value, self._max_value_bytes) or INVALID_VALUE
         kind, end = Kind.REGISTER_READ, self._clock()

@@ -163,3 +163,44 @@ def test_a_runs_share_is_the_difference_since_its_start():
     added = MonitoringLoad(pace, 70, 8, 4.5).since(MonitoringLoad(pace, 50, 5, 1.5))
     assert added == MonitoringLoad(pace, 20, 3, 3.0)
     assert added.plus(added) == MonitoringLoad(pace, 40, 6, 6.0)
+
+
+def miss_a_poll(mode):
+    mode.record_poll(poll(A, 200.0, PollKind.TIMEOUT), changed=True)
+    mode.record_poll(poll(A, 200.4), changed=True)
+
+
+def go_down(mode):
+    mode.record_poll(poll(B, 200.0, PollKind.REFUSED), changed=True)
+    mode.record_poll(poll(B, 200.4), changed=True)
+
+
+@pytest.mark.parametrize(
+    ("trouble", "is_false_alarm"),
+    [
+        (miss_a_poll, True),
+        (lambda mode: mode.on_late_poll(B, 200.0), True),
+        (lambda mode: mode.report_trouble(200.0, "evidence about a member is outstanding"), True),
+        (go_down, False),
+        (lambda mode: mode.record_poll(replace(poll(B, 200.0), term=4), changed=True), False),
+        (lambda mode: mode.report_trouble(200.0, "kill of the leader", is_incident=True), False),
+    ],
+)
+def test_a_waiting_run_ends_only_a_false_alarm_at_once(trouble, is_false_alarm):
+    mode = calm_at(199.0)
+    trouble(mode)
+    assert not mode.tick(200.5, well(), 0.0, 0.0)
+    mode.end_false_alarm()
+    assert mode.tick(200.6, well(), 0.0, 0.0) is is_false_alarm
+    mode.tick(203.6, well(), 0.0, 0.0)
+    assert mode.report_trouble(210.0, "a request is stalled")
+    assert not mode.tick(210.1, well(), 0.0, 0.0), "during the run, a false alarm lasts as long as any trouble"
+
+
+def test_an_alarm_is_not_false_while_a_node_is_silent_or_writes_hang():
+    mode = calm_at(199.0)
+    mode.on_late_poll(B, 200.0)
+    mode.end_false_alarm()
+    assert not mode.tick(200.5, with_node(well(), node(B, NodeState.SILENT)), 0.0, 0.0)
+    assert not mode.tick(200.6, well(), last_write_start=200.5, last_acked_write_start=199.0)
+    assert mode.tick(200.7, well(), last_write_start=200.6, last_acked_write_start=200.6)

@@ -10,7 +10,8 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, READS_LIMIT_S, STEPS_LIMIT_S, RecoveryTimer
+from confman_tui.faults.recovery_steps import READS_LIMIT_S, RecoveryReads
+from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.vitals import Vitals
@@ -46,14 +47,19 @@ class Story:
         self.machine.apply(poll)
         self.meter.record_poll(poll, self.machine.view(poll.answered))
 
-    def resume(self):
-        self.meter.on_fault(Fault(FaultKind.RESUME, A, AT, "schedule"))
+    def resume(self, reads=RecoveryReads.OWN_COPY):
+        self.meter.on_fault(Fault(FaultKind.RESUME, A, AT, "schedule"), reads)
 
     def write(self, value, start):
         self.meter.on_operation(register_write(KEY, value, start, start + 0.01, B, WriteOutcome.ACKNOWLEDGED))
 
     def read(self, value, start, node=A):
         self.meter.on_operation(register_read(KEY, node, node, start, start + 0.002, WriteOutcome.ACKNOWLEDGED, value))
+
+    def return_new_key(self, value, start):
+        self.write(value, start)
+        read = register_read(KEY, "own copy", A, start + 0.01, start + 0.012, WriteOutcome.ACKNOWLEDGED, value)
+        self.meter.on_operation(read)
 
     def run(self, until, slow=(0.0, 0.0), share=0.5):
         """Writes go on, fewer of them in one stretch; they began 20 s before the return."""
@@ -78,6 +84,7 @@ class Story:
         self.read(0, AT + 0.06)
         self.poll(A, AT + 0.1, "follower", B, 2)
         self.read(1, AT + 0.15)
+        self.return_new_key(2, AT + 0.16)
 
 
 def test_each_step_is_the_moment_at_which_it_was_shown():
@@ -101,13 +108,16 @@ def test_each_step_is_the_moment_at_which_it_was_shown():
 def test_caught_up_follows_the_applied_index(leaders_index, reads):
     story = Story()
     story.poll(B, AT - 0.1, "leader", B, 2, **{leaders_index: 500})
-    story.resume()
+    story.resume(RecoveryReads.ORDINARY if reads else RecoveryReads.NONE)
     story.write(1, AT + 0.01)
     for second in range(9):
         story.poll(A, AT + second + 0.1, "follower", B, 2, applied_index=500 if second == 8 else 100)
         if reads:
             story.read(1, AT + second + 0.15)
         story.run(AT + second + 0.5)
+    story.poll(B, AT + 8.5, "leader", B, 2, **{leaders_index: 500})
+    story.poll(A, AT + 8.6, "follower", B, 2, applied_index=501)
+    story.run(AT + 9.0)
     assert story.returned[0].follows_s == pytest.approx(0.1 + FAST)
     assert story.returned[0].caught_up_s == pytest.approx(8.1 + FAST)
 
@@ -142,6 +152,7 @@ def test_an_old_leader_catches_up_only_when_it_follows_and_serves_the_newest_val
     story.tick(AT + 3.2)
     assert story.returned == [], "an older value than the newest acknowledged one"
     story.read(2, AT + 3.2)
+    story.return_new_key(3, AT + 3.25)
     story.tick(AT + 3.3)
     (steps,) = story.returned
     assert steps.answers_s == pytest.approx(0.005)
@@ -164,6 +175,7 @@ def test_a_node_that_follows_and_refuses_reads_has_not_caught_up():
     assert so_far.follows_s == pytest.approx(0.1 + FAST)
     assert so_far.caught_up_s is None
     story.read(1, AT + 10.2)
+    story.return_new_key(2, AT + 10.3)
     story.run(AT + 10.5)
     assert story.returned[0].caught_up_s == pytest.approx(10.202)
     assert story.returned[0].uncertainty_s == pytest.approx(1.002), "since the last refused read was sent"
@@ -177,6 +189,7 @@ def test_a_read_shows_that_a_node_answers_before_a_poll_does():
     story.poll(A, AT + 0.4, "follower", B, 2)
     story.write(1, AT + 0.1)
     story.read(1, AT + 0.5)
+    story.return_new_key(2, AT + 0.55)
     story.run(AT + 0.8)
     assert story.returned[0].answers_s == pytest.approx(0.001)
 

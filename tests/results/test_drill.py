@@ -84,7 +84,7 @@ def test_the_cost_of_a_recovery_is_in_the_table_and_the_files(tmp_path):
     assert said in in_pipe(ended)
     assert recovery_table(ended.rounds).lines() == [
         "round  recovery of     responded  followed  caught up  write throughput  failed",
-        "1      127.0.0.1:6100       0.02      0.05       0.25   62 % for 1.40 s       3",
+        "1      127.0.0.1:6100       0.02      0.05       0.11   62 % for 1.40 s       3",
         "2      127.0.0.1:6100       0.02      0.05          -         as before       0",
     ]
     assert "round 1: the leader was lost again 0.31 s after" in in_pipe(ended)

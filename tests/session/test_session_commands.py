@@ -214,16 +214,22 @@ async def test_a_drill_runs_as_it_was_asked_for(demo):
 
 
 @pytest.mark.heavy
-async def test_a_run_waits_for_fast_polling_to_end(demo):
+@pytest.mark.parametrize(
+    ("kind_of_fault", "waits"), [(FaultKind.KILL, True), (FaultKind.PAUSE, False)], ids=["down", "slow"]
+)
+async def test_a_run_waits_for_fast_polling_to_end_but_not_after_a_missed_poll(demo, kind_of_fault, waits):
     async with started(session_of(SHORT_RUNS)) as (session, events):
         await until(events, phase(Phase.IDLE))
-        demo.apply(FaultKind.PAUSE, NODES[2])
-        demo.later(0.5, lambda: demo.answer_again(NODES[2]))
+        demo.apply(kind_of_fault, NODES[2])
+        demo.later(0.7, lambda: demo.answer_again(NODES[2]))
         await until(events, lambda event: isinstance(event, PollingModeChanged) and event.alert)
+        await asyncio.sleep(0.7)
+        asked_at = demo.now()
         session.run_scenarios(["read-1u"])
         before = await until(events, kind(ScenarioStarted))
     assert not all_of(PollingModeChanged, before)[-1].alert
-    assert any("starts in a few seconds" in notice.text for notice in all_of(NoticeGiven, before))
+    assert any("starts in a few seconds" in notice.text for notice in all_of(NoticeGiven, before)) is waits
+    assert (before[-1].at - asked_at > 1) is waits
 
 
 async def test_a_watch_refuses_every_command_that_would_change_the_cluster(cluster):

@@ -6,10 +6,12 @@ import pytest
 
 from confman_tui.cluster.health.model import Health
 from confman_tui.faults.quorum import quorum_risk
+from confman_tui.presentation.tables.drill_table import recovery_table
 from confman_tui.presentation.tables.health_tables import drill_warning, health_tone, health_word
 from confman_tui.session.events import HealthChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.plugins import MINIMAL
+from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.odd_store import SimulatedStore, run_with_plugin
 from tests.support.simulation.recorded_followers import RecordedFollowers
@@ -134,3 +136,49 @@ async def test_a_plug_in_needs_only_its_positions_in_the_log(positions, kinds):
         store.tell_status(status_of)
         ended = await run_with_plugin("status --json", store, MINIMAL + WITH_POSITIONS)
     assert [finding["kind"] for finding in ended.document["findings"] if finding["severity"] != "info"] == kinds
+
+
+def get_stuck_on_return(cluster, *, redirects=False):
+    """Let a killed node come back with the data of that moment, as from a snapshot, and then apply nothing."""
+    servers = cluster.servers
+    answer_again, answer = cluster.answer_again, servers._answer
+    snapshots = {}
+
+    def return_with_snapshot(url):
+        answer_again(url)
+        snapshots[url] = dict(servers.nodes[0].entries)
+
+    async def answer_from_snapshot(node, method, path, body):
+        if node.url in snapshots and method == "GET" and "/config/" in path:
+            if redirects:
+                return 307, None, cluster.leader + path
+            node.entries = dict(snapshots[node.url])
+        return await answer(node, method, path, body)
+
+    cluster.answer_again = return_with_snapshot
+    servers._answer = answer_from_snapshot
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("few_keys")
+async def test_a_drill_ends_at_a_node_that_returns_stuck():
+    async with SimulatedCluster() as cluster:
+        get_stuck_on_return(cluster)
+        ended = await run_command("drill --rounds 2 --scenario write-1u --wait 4s --check-reads off", cluster)
+    (round_,) = ended.session.result.drill.rounds
+    assert (round_.return_s, round_.back.caught_up_s, len(cluster.faults)) == (None, None, 1)
+    assert round_.no_return == "did not come back: still without the latest writes after 4 s"
+    assert "caught up after" not in ended.stdout + ended.stderr
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("few_keys")
+async def test_a_drill_goes_on_past_a_node_that_redirects_its_reads_but_does_not_say_that_it_caught_up():
+    async with SimulatedCluster() as cluster:
+        get_stuck_on_return(cluster, redirects=True)
+        ended = await run_command("drill --rounds 1 --scenario write-1u", cluster)
+    (round_,) = ended.session.result.drill.rounds
+    assert (ended.exit_code, round_.has_caught_up, round_.no_return) == (0, False, "")
+    assert "but not seen to catch up" in ended.stderr
+    table = recovery_table([round_])
+    assert table.rows[0][3:5] == (f"{round_.back.follows_s:.2f}", "-")

@@ -3,7 +3,7 @@
 from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.register import READER, WRITER
+from confman_tui.history.register import OWN_COPY_READER, READER, WRITER
 from confman_tui.history.write_outcome import WriteOutcome
 
 
@@ -16,7 +16,7 @@ def register_write(key, value, start, end, node, outcome=WriteOutcome.ACKNOWLEDG
 
 
 def register_read(key, client, node, start, end, outcome=WriteOutcome.ACKNOWLEDGED, value=0):
-    number = WRITER if client == "writer" else READER
+    number = {"writer": WRITER, "own copy": OWN_COPY_READER}.get(client, READER)
     return Operation(Kind.REGISTER_READ, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=number)
 
 

@@ -22,7 +22,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderGetter
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems.interface import Entry, ForwardsReads
-from confman_tui.systems.plugins.adapter import PluginSystem
+from confman_tui.systems.plugins.adapter import PluginSystem, reads_own_copies
 from confman_tui.systems.vitals import Vitals
 
 _INDEX_TIMEOUT_S = 5.0
@@ -42,7 +42,7 @@ class ReplicaReader:
         system = client.system
         self._is_plugin_with_copies = isinstance(system, PluginSystem) and system.reads_own_copies
         self.reads_leader_only = system.facts.leader_only and not self._is_plugin_with_copies
-        self.reads_own_copies = self._is_plugin_with_copies or not (system.facts.is_plugin or system.facts.leader_only)
+        self.reads_own_copies = reads_own_copies(system)
         """Whether the nodes' responses are known to come from different replicas."""
         self.copies_may_lag = self._is_plugin_with_copies or isinstance(system, ForwardsReads)
         """Whether a node serves its own copy without waiting until it has applied what is committed."""

@@ -245,7 +245,9 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
         )
     if downtimes_s := downtimes(rounds):
         rows.append(("total", "", "", "", "", two_decimals(rounded(sum(downtimes_s))), "", ""))
-    note = "rejoined: seconds from the restart until the member had caught up and was a voter"
+    is_proven = all(round_.has_caught_up for round_ in rounds if round_.votes_s is not None)
+    step = "had caught up" if is_proven else "followed the leader"
+    note = f"rejoined: seconds from the restart until the member {step} and was a voter"
     return Table(
         "Rounds",
         ("round", "member", "role", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "rejoined"),
@@ -363,7 +365,7 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, 
 def _recovery_row(round_: DrillRound, name_of: NodeNames) -> tuple[str, ...]:
     recovery = round_.back
     node = faulted_node_name(round_, name_of, recovering=True)
-    steps = _metric_cells(round_, ("back_answers_s", "back_follows_s", "return_s"))
+    steps = _metric_cells(round_, ("back_answers_s", "back_follows_s", "back_caught_up_s"))
     failed = UNKNOWN_TEXT if recovery is None else count(recovery.writes_failed)
     return (str(round_.number), node, *steps, _dip_text(recovery), failed)
 

@@ -230,6 +230,10 @@ def recovery_steps_text(recovery: NodeRecovery) -> str:
     return ", ".join(parts)
 
 
+def recovery_verb(recovery: NodeRecovery) -> str:
+    return "returned" if recovery.caught_up_s is None else "recovered"
+
+
 def recovery_impact_text(recovery: NodeRecovery) -> str:
     parts = []
     if recovery.dip_s:

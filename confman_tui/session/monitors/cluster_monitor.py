@@ -46,6 +46,7 @@ from confman_tui.core.machine.core_wait import StarvationMeter, cause_of_starvat
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.core.silence import MIN_UNOBSERVED_S
+from confman_tui.faults.recovery_steps import RecoveryReads
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
@@ -57,7 +58,7 @@ from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.session.monitors.loop_lag import LoopLagMeter
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.plugins.adapter import reports_contacts
+from confman_tui.systems.plugins.adapter import reads_own_copies, reports_contacts
 from confman_tui.systems.signs import signs_of
 
 if TYPE_CHECKING:
@@ -110,6 +111,7 @@ class Monitor:
         system = SYSTEMS[options.access.system]
         self.facts = system.facts
         """The fixed properties of the system under test, such as its title and election timeout."""
+        self._reads_own_copies = reads_own_copies(system)
         self._emit = emit
         self._on_view = on_view
         self._clock = clock
@@ -186,7 +188,7 @@ class Monitor:
     async def start_fast_polling(self, reason: str) -> None:
         """Start fast polling before a fault; returns once each node was polled again, or after 0.3 s."""
         polls_before = self.observer.polls
-        self.observer.poll_faster(reason)
+        self.observer.poll_faster(reason, is_incident=True)
 
         def has_polled_each_node(view: ClusterView) -> bool:
             return self.fast_polling and self.observer.polls >= polls_before + len(self.nodes)
@@ -248,6 +250,15 @@ class Monitor:
     def node_names(self) -> NodeNames:
         return self.health.tracker.node_names(self.view)
 
+    @property
+    def recovery_reads(self) -> RecoveryReads:
+        """The reads that a node gets whose fault is undone now."""
+        if not self.observer.may_write:
+            return RecoveryReads.NONE
+        if self._reads_own_copies:
+            return RecoveryReads.OWN_COPY
+        return RecoveryReads.NONE if self.facts.leader_only else RecoveryReads.ORDINARY
+
     def write_endpoint(self) -> str | None:
         return self.view.write_endpoint
 
@@ -302,8 +313,10 @@ class Monitor:
     def fast_polling(self) -> bool:
         return self.observer.polling_fast
 
-    async def wait_for_normal_polling(self, timeout_s: float, stopped: Callable[[], bool]) -> None:
-        await self.wait_for(lambda view: not self.fast_polling or stopped(), timeout_s)
+    async def wait_for_normal_polling(self, timeout_s: float, stopped: Callable[[], bool]) -> bool:
+        """Wait before a run until fast polling is over, which after a false alarm is at once; False on timeout."""
+        self.observer.end_false_alarm()
+        return await self.wait_for(lambda view: not self.fast_polling or stopped(), timeout_s)
 
     async def wait_all_polled(self, timeout_s: float) -> None:
         await self.wait_for(lambda view: all(node.state is not NodeState.UNKNOWN for node in view.nodes), timeout_s)

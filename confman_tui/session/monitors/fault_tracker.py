@@ -50,6 +50,8 @@ class FaultTracker:
         self.log = injector.log
         self._monitor = monitor
         self._recovery_timer = recovery_timer
+        self.log.catch_up_of = recovery_timer.catch_up_of
+        recovery_timer.is_awaited = self.log.has_time_to_recover
         self._emit = emit
         self._fast_polling_renewed_at = 0.0
         self._leaderless_since: dict[FaultCycle, float] = {}
@@ -148,7 +150,7 @@ class FaultTracker:
         self._undo_if_leaderless(view)
         if view.at - self._fast_polling_renewed_at > _RENEW_FAST_POLLING_EVERY_S and self.faults_in_progress():
             self._fast_polling_renewed_at = view.at
-            self._monitor.observer.poll_faster("a fault or a recovery is in progress")
+            self._monitor.observer.poll_faster("a fault or a recovery is in progress", is_incident=True)
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
         """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes.
@@ -276,7 +278,7 @@ class FaultTracker:
         self._emit(FaultCaused(fault, self.injector.why_no_restart_by_key(fault)))
 
     def _start_recovery_timer(self, fault: Fault) -> None:
-        self._recovery_timer.on_fault(fault)
+        self._recovery_timer.on_fault(fault, self._monitor.recovery_reads)
         if fault.kind not in ALL_FAULTS:
             self._monitor.observer.track_recovery(fault.node)
 

@@ -43,6 +43,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.register import OWN_COPY_READER
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.timeline.roles import MAX_RECORDS
@@ -182,7 +183,8 @@ class IncidentTracker(ChangeListener):
     def _on_register_operation(self, operation: Operation) -> None:
         """Use a read or write of a test key (register) to time node recoveries and measure read availability."""
         self._recovery_timer.on_operation(operation)
-        if self._availability is not None and operation.kind is Kind.REGISTER_READ:
+        is_ordinary_read = operation.kind is Kind.REGISTER_READ and operation.client != OWN_COPY_READER
+        if self._availability is not None and is_ordinary_read:
             self._availability.record_read(operation)
 
     def on_view(self, view: ClusterView) -> None:

@@ -373,7 +373,7 @@ class _RoundRunner:
             left_s = max(RECOVERY_IMPACT_WAIT_S, ended.at + limit_s - host.now()) if cycle.was_voter else 0.0
             await self._wait_for(lambda: (back := host.recovery_after(ended)) is not None and back.over, left_s)
             back = host.recovery_after(ended)
-            # Without log indexes, only a read shows that the member has caught up.
+            # Without log indexes, a rolling restart does not go on past a member that serves no fresh read.
             unproven = not cycle.missed_index and back is not None and back.caught_up_s is None and not back.over
             if self._plan.members and cycle.was_voter and unproven and not host.stopping:
                 cycle.recovered_at = None

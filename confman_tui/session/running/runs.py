@@ -62,6 +62,8 @@ from confman_tui.workloads.data.space import QuotaSpace, stored_bytes
 NORMAL_POLLING_TIMEOUT_S = 5.0
 """How long a run waits for health polls to return to their normal rate. Seeding a slow cluster can trigger fast
 polling, which lowers a real cluster's read throughput by a quarter, and its write throughput by more."""
+UNANNOUNCED_WAIT_S = 0.5
+"""Long enough for fast polling to end after a false alarm, such as a missed poll."""
 WRITE_STREAM_WAIT_S = 0.3
 """How long to wait after a run for the reports of its last writes, so that an election near its end is not missed."""
 
@@ -120,7 +122,7 @@ async def _prepare_run(
     await _prepare_data(session, scenario, step, fresh=fresh)
     if leader is None or session.stopping():
         return None
-    if cluster.monitor.fast_polling:
+    if not await cluster.monitor.wait_for_normal_polling(UNANNOUNCED_WAIT_S, session.stopping):
         name = shown_run_name(scenario.name, session.settings.users or 0, session.settings.rate)
         session.notice(f"{name} starts in a few seconds", title=f"{name} starts shortly")
         await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)

@@ -26,6 +26,7 @@ from confman_tui.systems.interface import (
     ResponseOutcome,
     Status,
     StatusError,
+    System,
     described,
     line,
     message_line,
@@ -344,6 +345,11 @@ def _raft_member(member: public.Member) -> RaftMember:
     member_id = _printable_id(member.id) or ""
     urls = (line(member.url, 200),) if member.url else ()
     return RaftMember(member_id, line(member.name) or member_id, member_id, bool(member.voter), urls)
+
+
+def reads_own_copies(system: System) -> bool:
+    """Return whether the system has a read that is known to return the data of the node that gets it."""
+    return system.reads_own_copies if isinstance(system, PluginSystem) else not system.facts.leader_only
 
 
 def reports_contacts(system: object) -> bool:

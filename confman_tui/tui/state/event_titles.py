@@ -17,6 +17,7 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.printing import cluster_lines, health_lines
 from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.timeline.incident_text import recovery_verb
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import events
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -114,7 +115,7 @@ def _problem_text(finding: HealthFinding) -> str:
 def _recovery_titles(recovery: NodeRecovery, name: str) -> Titles:
     if recovery.over:
         seen = "writes failed" if recovery.writes_failed else "fewer writes"
-        return f"{seen} while {name} recovered", seen
+        return f"{seen} while {name} {recovery_verb(recovery)}", seen
     if recovery.caught_up_s is not None:
         return (f"{name} caught up",)
     return (f"{name} {'does not follow' if recovery.follows_s is None else 'follows again'}",)

@@ -147,4 +147,6 @@ def _round_outcome(round_: DrillRound, limit_s: float | None) -> tuple[str, Tone
         return "✗ over the limit", "bad"
     if limit_s is not None and not downtime.is_within(limit_s):
         return "▲ limit not checked", "warn"
-    return ("ended" if round_.return_s is None else "recovered"), "plain"
+    if round_.return_s is None:
+        return "ended", "plain"
+    return ("recovered" if round_.has_caught_up else "follows again"), "plain"

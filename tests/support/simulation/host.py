@@ -17,6 +17,7 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.recovery_steps import RecoveryReads
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import faults_finding
 from confman_tui.history.write_outcome import WriteOutcome
@@ -38,6 +39,8 @@ DEMO = FaultInjectionMethods(is_local_cluster=True)
 class SimulatedHost(ClusterModel):
     """Implements `DrillHost` and what a `FaultTracker` needs of a monitor. ``write_s`` is the interval between
     writes."""
+
+    recovery_reads = RecoveryReads.OWN_COPY
 
     def __init__(
         self,
@@ -67,7 +70,7 @@ class SimulatedHost(ClusterModel):
         self.node_returns: list[NodeRecovery] = []
         self.events: list[Event] = []
         self.ongoing_downtime = None
-        self.observer = SimpleNamespace(poll_faster=lambda reason: None, track_recovery=lambda node: None)
+        self.observer = SimpleNamespace(poll_faster=lambda reason, is_incident: None, track_recovery=lambda node: None)
         injector = FaultInjector(self.log, cast(Any, self), means, clock=self.now)
         self.tracker = FaultTracker(cast(Any, self), injector, self.returns, self.events.append)
         self.steps = 0
@@ -167,7 +170,7 @@ class SimulatedHost(ClusterModel):
         at, value = self.clock - 0.001, self.steps
         self.returns.on_operation(register_write("register", value, at, at, leader, WriteOutcome.ACKNOWLEDGED))
         self.returns.on_operation(
-            register_read("register", node, node, at, self.clock, WriteOutcome.ACKNOWLEDGED, value)
+            register_read("register", "own copy", node, at, self.clock, WriteOutcome.ACKNOWLEDGED, value)
         )
 
     def _record(self, elections: tuple[Election, ...]) -> None:
