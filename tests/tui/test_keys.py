@@ -782,8 +782,10 @@ async def test_a_nodes_recovery_or_its_failure_is_shown(tmp_path):
         ][:2]
         sentence = "did not come back: not ready for 30 s"
         await board.emit(
-            DrillRoundEnded(replace(first, return_s=33.1)),
-            DrillRoundEnded(replace(second, return_s=None, no_return=sentence)),
+            DrillRoundEnded(replace(first, return_s=33.1, back=replace(first.back, caught_up_s=33.1))),
+            DrillRoundEnded(
+                replace(second, return_s=None, back=replace(second.back, caught_up_s=None), no_return=sentence)
+            ),
         )
         for width in (60, 72, 80, 100, 120):
             await board.pilot.resize_terminal(width, 40)
