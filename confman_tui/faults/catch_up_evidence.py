@@ -27,6 +27,8 @@ class ReadEvidence:
         self.passed_at: float | None = None
         self.is_behind = False
         """Whether the node has shown that it lacks the write which its present stage needs."""
+        self.is_failing = False
+        """Whether a read of its own copy has failed that should have returned that write."""
         self.last_checked_at = 0.0
         """When the latest read was sent that did not show the node to have reached the cluster, although it could."""
         self._recent_writes: dict[str, list[Operation]] = {}
@@ -55,13 +57,16 @@ class ReadEvidence:
             return
         if needed and read.ok and needed <= read.value < INVALID_VALUE:
             self.is_behind = False
+            self.is_failing = False
             if self.reached_at is None:
                 self.reached_at = read.end
             else:
                 self.passed_at = read.end
             return
-        if needed and (read.ok or is_own_copy):
+        if needed and read.ok:
             self.is_behind = True
+        elif needed and is_own_copy:
+            self.is_failing = True
         if self.reached_at is None and (needed or not read.ok):
             self.last_checked_at = read.start
 

@@ -69,6 +69,8 @@ class RecoverySteps:
         self._has_only_role = False
         """Whether the node names no leader, so that only its data shows that it follows one."""
         self._leads = False
+        self._do_others_serve: bool | None = None
+        """Whether any other node has served a read since the fault ended; None if none was read."""
         self._last_astray_at = began_at
         """When the node was last seen not to follow a leader."""
         self._last_poll_sent_at = 0.0
@@ -101,6 +103,8 @@ class RecoverySteps:
                 self._reads.record_write(operation, self.followed_at, self._reached_at)
         elif operation.node == self._node:
             self._record_read(operation)
+        elif operation.kind is Kind.REGISTER_READ and operation.start >= self._began_at:
+            self._do_others_serve = self._do_others_serve or operation.ok
 
     def _record_read(self, read: Operation) -> None:
         if read.ok and self._began_at <= read.end < (self.responded_at or inf):
@@ -156,7 +160,9 @@ class RecoverySteps:
             return CatchUpReport(CatchUpState.PROVEN, caught_up_at)
         if self._index.is_behind:
             return CatchUpReport(CatchUpState.BEHIND)
-        if self._reads in self._evidence and self._reads.is_behind:
+        # Reads that fail on every node say nothing of this one.
+        fails_alone = self._reads.is_failing and self._do_others_serve is not False
+        if self._reads in self._evidence and (self._reads.is_behind or fails_alone):
             return CatchUpReport(CatchUpState.BEHIND if self.is_read else CatchUpState.LAST_SEEN_BEHIND)
         is_over = self._has_shown_all_it_can or self._has_waited_in_vain(now)
         return CatchUpReport(CatchUpState.UNKNOWN if is_over else CatchUpState.AWAITED)

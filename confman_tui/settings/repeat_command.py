@@ -27,8 +27,9 @@ from confman_tui.systems import ETCD
 
 _OUTPUT_GROUPS = ("results", "dashboard")
 _LOCAL_CLUSTER_GROUP = BY_NAME["demo"].group
-_NEVER = ("scenario", "workload", "locustfile", "print-config", "demo-ports", "demo-data")
-"""The load is named separately. A repetition gets a new cluster, and leaves the user's ``--demo-data`` alone."""
+_NEVER = ("scenario", "workload", "locustfile", "print-config", "demo-ports", "demo-data", "label")
+"""The load is named separately. A repetition gets a new cluster, and leaves the user's ``--demo-data`` alone. It
+may run other code, and so must not join the runs of a label."""
 _OF_OWN_CLUSTERS = (
     *("host", "nodes", "discover", "context", "config", "from-env", "allow-faults", "logs", "log-cmd"),
     *("user", "cert", "key", "ca-file", "tls-server-name", "insecure"),

@@ -9,6 +9,7 @@ import psutil
 import pytest
 
 from confman_tui.faults.local_nodes import NodeIdentifier, youngest_local_start
+from tests.support.server_ports import server_port
 
 pytestmark = pytest.mark.linux
 
@@ -100,6 +101,4 @@ def test_one_node_behind_a_tunnel_or_without_a_process_makes_a_cluster_not_local
     _, own_port = start("")
     _, tunnel_port = start(tmp_path / "log", hidden_port)
     assert youngest_local_start([url_of(own_port), url_of(tunnel_port)]) is None
-    with socket.socket() as unused:
-        unused.bind(("127.0.0.1", 0))
-        assert youngest_local_start([url_of(own_port), url_of(unused.getsockname()[1])]) is None
+    assert youngest_local_start([url_of(own_port), url_of(server_port())]) is None

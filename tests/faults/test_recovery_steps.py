@@ -195,3 +195,13 @@ def test_a_node_that_followed_only_after_the_timing_had_ended_is_not_counted_as_
     never_followed = story.timer.partial_recovery(story.cycle.undo)
     finding = faults_finding(story.run(2).log.cycles, [], [], lambda cycle: "")
     assert finding_text(with_unproven_recoveries(finding, [never_followed])).endswith("not seen to catch up")
+
+
+@pytest.mark.parametrize(
+    ("outcome_of_others", "is_blamed"), [(WriteOutcome.ACKNOWLEDGED, True), (WriteOutcome.REFUSED, False)]
+)
+def test_failing_reads_count_against_a_node_unless_they_fail_on_the_others_too(outcome_of_others, is_blamed):
+    back = Return(RecoveryReads.OWN_COPY, returned=lambda position: None).run(1.0)
+    back.timer.on_operation(register_read("key", B, B, back.now, back.now + 0.01, outcome_of_others, 0))
+    back.run(8.0)
+    assert (bool(back.cycle.overdue_reason), back.caught_up_s) == (is_blamed, None)

@@ -218,7 +218,10 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
 
     code, text = command(capsys, "compare before..after --fail-on worse")
     assert code == 8, text
-    assert re.match(r"worse: write-10u is 4.1× slower, and mixed writes [\d.]+×\n", text)
+    # About half of the mix's writes are redirected, and so delayed twice. The larger change is named first.
+    write_first = r"write-10u is 4.1× slower, and mixed writes [\d.]+×"
+    mix_first = r"mixed writes are [\d.]+× slower, and write-10u 4.1×"
+    assert re.match(rf"worse: ({write_first}|{mix_first})\n", text)
     assert re.findall(r"(?m)^(\S+(?: \w+s)?)(?: +[\d,.]+){2} ", text) == [
         *ALL[:-1],
         "mixed-10u reads",

@@ -1,5 +1,6 @@
 """Which rows the nodes' logs are shown as."""
 
+import errno
 from dataclasses import replace
 
 import pytest
@@ -55,11 +56,11 @@ JAVA_AND_RUST = """\
 -\t... 5 more
 +    0: failed to open the log
 -   1: core::panicking::panic_fmt"""
-LIKE_FRAMES = """\
-+OSError(28, 'No space left on device')
+LIKE_FRAMES = f"""\
++OSError({errno.ENOSPC}, 'No space left on device')
 +TimeoutError()
 +grpc.RpcError()
-+Err(Os { code: 28, kind: StorageFull })
++Err(Os {{ code: 28, kind: StorageFull }})
 +Err(NoSpace)
 +Some(Timeout)
 +raft.commit(28)

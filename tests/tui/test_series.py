@@ -40,7 +40,8 @@ async def fill_in(board, **texts):
 async def test_u_takes_several_users_or_payloads_warm_up_and_runs(tmp_path):
     async with open_screen(tmp_path) as board:
         await fill_in(board, users="1, 10,50", warmup="1m", repeat="5")
-        assert board.asked("configure") == [("configure", NextRuns(user_steps=(1, 10, 50), warmup_s=60.0, repeat=5))]
+        chosen = NextRuns(user_steps=(1, 10, 50), warmup_s=60.0, warmup_given=True, repeat=5)
+        assert board.asked("configure") == [("configure", chosen)]
         await fill_in(board, payload="10,1KB,1MB", duration="5")
         sizes = NextRuns(duration_s=5.0, payload_bytes=10, payload_steps=(10, 1024, 1_048_576), payload_given=True)
         assert board.asked("configure")[-1] == ("configure", sizes)
@@ -109,7 +110,9 @@ async def test_what_the_flags_took_the_dialog_takes_unchanged(tmp_path):
     """And nothing is rounded on the way."""
     async with open_screen(tmp_path) as board:
         for changes in (
-            {"users": 20_000, "duration_s": 0.5, "payload_bytes": 1_048_577, "rate": 99_999.5, "warmup_s": 2.0},
+            {"users": 20_000, "duration_s": 0.5, "payload_bytes": 1_048_577, "rate": 99_999.5},
+            {"warmup_s": 2.0, "warmup_given": True},
+            {"warmup_s": 0.0, "warmup_given": True},
             {"payload_bytes": 10, "payload_steps": (10, 100, 1536, 1_048_576), "duration_s": 86_399.25},
         ):
             config = replace(screen_story.configuration(), **changes, payload_given=True)

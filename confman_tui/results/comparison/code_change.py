@@ -35,7 +35,7 @@ def is_same_build(old: Sequence[Manifest], new: Sequence[Manifest]) -> bool | No
     hashes = {build.hashes for build in builds}
     if len(hashes - {()}) > 1:
         return False
-    if len(builds) < len(old) + len(new) or not all(build.complete for build in builds):
+    if not (old and new) or len(builds) < len(old) + len(new) or not all(build.complete for build in builds):
         return None
     return True if () not in hashes or _have_same_processes(builds) else None
 

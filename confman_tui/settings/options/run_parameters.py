@@ -205,8 +205,7 @@ class NextRuns(RunParameters):
         initial=None,
         editable=Editable("of each request, such as 5s", "per system", format="{:.10g}s".format),
     )
-    label: str | None = setting(
-        "results",
+    label: str | None = _option(
         "--label TEXT",
         LOAD_OR_WATCH | {RUNS},
         "label for these runs in the run history",

@@ -65,3 +65,7 @@ def test_one_run_of_an_unknown_build_is_enough_for_doubt():
 )
 def test_the_commit_is_named_beside_a_build_or_if_it_differs(old, new, text):
     assert code_change_text([old], [new]) == text
+
+
+def test_a_side_without_saved_runs_has_no_known_build():
+    assert (is_same_build([], []), is_same_build([], [run(A, process="1")])) == (None, None)
