@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import EXIT_OK
+from confman_tui.observer.scraper import CommitCounts
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.warmth import Warmth
 from confman_tui.session.events import Phase, PhaseChanged, ProgressMade, ScenarioStarted
@@ -14,6 +15,7 @@ from confman_tui.session.running import warming
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.systems.launch import confman_launch
+from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.connection import SimulatedConnection
 from tests.support.simulation.light import FEW_KEYS
 from tests.support.simulation.locustfile import SimulatedLocustfile
@@ -120,6 +122,17 @@ async def test_a_warm_up_of_the_users_own_counts(cluster):
     cluster.restart(0)
     await run_command(f"{READ} --rate 1 --warmup 60", cluster)
     assert saved_warmth() == [Warmth.WARM] * 2
+
+
+async def test_a_drill_gets_none_and_records_its_cold_nodes(monkeypatch):
+    async def few_commits(connection):
+        return CommitCounts(dict.fromkeys(connection.nodes, 1))
+
+    monkeypatch.setattr(SimulatedConnection, "_commit_counts", few_commits)
+    monkeypatch.setattr(SimulatedConnection, "local_start", lambda connection, nodes: 1.0)
+    async with SimulatedCluster(outage_s=0.8) as cluster:
+        ended = await run_command("drill --rounds 1 --users 1 --rate 8", cluster)
+    assert (warmups_in(ended.recorded), saved_warmth()) == (0, [Warmth.COLD])
 
 
 async def test_a_run_with_faults_gets_none(cluster):

@@ -97,6 +97,7 @@ def _plan(session: Session) -> RunPlan:
         api_key=cluster.api_key,
         access=replace(cluster.found.access_for(_WORKLOAD), account=cluster.client.account),
         tls=TlsOptions.of(session.settings),
+        request_timeout_s=max(cluster.request_timeout_s, cluster.system.facts.request_timeout_s),
     )
 
 
