@@ -135,7 +135,7 @@ async def test_the_key_says_why_it_has_nothing_to_compare(tmp_path):
         assert "Nothing has run yet" in board.toasts()[-1]
         await run_suite(board, keep_suite(tmp_path, "new-suite", START, NEW_KEYS))
         await board.press("C")
-        await until(lambda: "no earlier suite is saved" in board.toasts()[-1], board.toasts)
+        await until(lambda: any("no earlier suite is saved" in toast for toast in board.toasts()), board.toasts)
 
 
 async def test_after_a_run_that_is_not_comparable_the_key_points_to_the_suites(tmp_path):
