@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 from confman_tui.session.event_log.event_codec import EventCodec
-from confman_tui.storage.files.event_lines import EventLines
 from confman_tui.storage.files.event_lines import RawEventLine as RawEventLine
+from confman_tui.storage.migrations.events import UpgradedEventLines
 
 
-class EventsReader(EventLines):
+class EventsReader(UpgradedEventLines):
     """Reads and decodes a run's event file. Raises ResultsError if it is unreadable, too large or not an event log."""
 
     def __init__(self, path: Path) -> None:

@@ -73,6 +73,9 @@ class LineDecoder:
             for name, kind in classes_by_event.items()
         }
 
+    def knows(self, name: str) -> bool:
+        return name in self._decoders
+
     def split(self, line: bytes) -> tuple[float, str, msgspec.Raw]:
         """Split a line into its time, event name and raw fields. Raises EventLineError."""
         try:
@@ -125,6 +128,7 @@ class EventLines:
             raise ResultsError(f"{path} is not an event log, or its beginning is damaged") from None
         self.version = header.confman_tui_events
         self.started = header.started
+        self.program = header.program
         self.damaged = 0
 
     def _read_file(self) -> bytes:

@@ -31,9 +31,10 @@ from confman_tui.results.thresholds.objective import with_machine_of
 from confman_tui.results.timeline.cluster_events import FaultCaused
 from confman_tui.results.timeline.observed_events import ClusterChanged, TimeNotObserved, WritesAcknowledged
 from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
-from confman_tui.storage.files.event_lines import EventLines, LineDecoder
+from confman_tui.storage.files.event_lines import LineDecoder
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log
 from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.migrations.events import UpgradedEventLines
 from confman_tui.storage.runs.early_outages import EarlyOutages, lacks_parts
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
@@ -151,7 +152,7 @@ class EarlyElections:
             GeneratorWatched=_SavedCpuUse,
         )
         with suppress(ResultsError):
-            for _, event in EventLines(self._folder / EVENT_LOG_NAME, decoder):
+            for _, event in UpgradedEventLines(self._folder / EVENT_LOG_NAME, decoder):
                 outages.add_event(event)
                 match event:
                     case ClusterChanged(view):

@@ -15,9 +15,9 @@ from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.stalls_and_stuck_nodes import lacks_evidence, with_evidence_of_timeline
-from confman_tui.storage.files.event_lines import EventLines
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
+from confman_tui.storage.migrations.events import UpgradedEventLines
 from confman_tui.storage.runs.early_elections import EarlyElections
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import StoredRun
@@ -93,7 +93,7 @@ class OpenedRun:
     def _read_events(self) -> RunTimeline:
         decoder = HealthAwareDecoder(get_args(ClusterEvent), SampleRecorded=_ReportedSecond)
         events = RunTimeline()
-        lines = EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
+        lines = UpgradedEventLines(self.stored.path(EVENT_LOG_NAME), decoder)
         for _, event in lines:
             if not isinstance(event, _ReportedSecond):
                 events.add_event(event)

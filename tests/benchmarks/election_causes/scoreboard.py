@@ -18,7 +18,8 @@ from pathlib import Path
 import msgspec
 
 from confman_tui.results.timeline.cluster_events import EvidenceRecorded
-from confman_tui.storage.files.event_lines import EventLines, LineDecoder
+from confman_tui.storage.files.event_lines import LineDecoder
+from confman_tui.storage.migrations.events import UpgradedEventLines
 from tests.support.scoreboard import SAVED, Outcome, Recording, saved_recordings, table
 
 _POLLED_BEFORE_S = 1.5
@@ -30,7 +31,8 @@ def read_recording(folder: Path) -> Recording:
     truth = json.loads((folder / "truth.json").read_text())
     (path,) = folder.glob("results/runs/*/events.ndjson.gz")
     by_origin = {
-        event.evidence.loss.origin: event.evidence for _, event in EventLines(path, LineDecoder([EvidenceRecorded]))
+        event.evidence.loss.origin: event.evidence
+        for _, event in UpgradedEventLines(path, LineDecoder([EvidenceRecorded]))
     }
     began, *_, undone, ended = [step["time"] for step in truth["steps"][:1] + truth["steps"]]
     since = [by_origin[origin] for origin in sorted(by_origin) if origin > began - _POLLED_BEFORE_S]
