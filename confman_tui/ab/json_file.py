@@ -12,7 +12,7 @@ from confman_tui.ab.result import ExperimentResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.run_kind import RunKind
-from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, with_legacy_reasons_fixed
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import StoredRun
 
@@ -27,20 +27,12 @@ def read_experiment(folder: Path) -> Experiment:
         document = read_json(path, "experiment")
         if document["format_version"] > FORMAT_VERSION:
             raise ResultsError(f"{path} is from a newer version of confman-tui; upgrade to open it")
-        experiment = _with_legacy_reasons_fixed(from_json(document, Experiment))
+        experiment = from_json(document, Experiment)
         if not experiment.loads or any(load.main_metric not in BY_NAME for load in experiment.loads):
             raise ValueError("no loads, or an unknown metric")
     except INVALID_DOCUMENT_ERRORS as error:
         raise ResultsError(f"{path} is broken") from error
     return msgspec.structs.replace(experiment, run_id=folder.name)
-
-
-def _with_legacy_reasons_fixed(experiment: Experiment) -> Experiment:
-    samples = []
-    for sample in experiment.samples:
-        reasons = tuple(map(with_legacy_reasons_fixed, sample.reasons))
-        samples.append(msgspec.structs.replace(sample, reasons=reasons))
-    return msgspec.structs.replace(experiment, samples=tuple(samples))
 
 
 def saved_experiment(run: StoredRun) -> Experiment | None:

@@ -21,8 +21,9 @@ from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.settings import scenarios
 from confman_tui.storage.files.locust_stats import STATS_FILE_SUFFIX, read_stats
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, reporting_errors
-from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series, series_document
-from confman_tui.storage.files.summary import json_document, read_summary
+from confman_tui.storage.files.series_files import SERIES_SUFFIXES, series_document
+from confman_tui.storage.files.summary import json_document
+from confman_tui.storage.runs.result_files import read_series, read_summary
 
 _SUMMARY_SUFFIX = "_summary.json"
 

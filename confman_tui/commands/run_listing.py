@@ -54,8 +54,7 @@ from confman_tui.storage.files.election_files import election_document, outage_d
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import series_document
-from confman_tui.storage.runs.early_elections import EarlyElections
-from confman_tui.storage.runs.loader import open_run
+from confman_tui.storage.runs.loader import OpenedRun, open_run
 from confman_tui.storage.runs.run_data import RunData, load_with_earlier_repeats, run_data_of
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.wording.finding_text import finding_text
@@ -266,18 +265,18 @@ def _page_of_run_data(data: RunData) -> ResultPage:
 
 def run_details_json(run: StoredRun) -> str:
     document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
-    early = EarlyElections(run.folder)  # completes the elections that earlier versions have saved
+    opened = OpenedRun(run)
     try:
-        result = run.result()
-        series = run.series()
-        document["result"] = None if result is None else scenario_document(early.in_result(result))
-        document["series"] = None if series is None else series_document(early.in_series(series))
+        result = opened.read_result()
+        series = opened.read_series()
+        document["result"] = None if result is None else scenario_document(result)
+        document["series"] = None if series is None else series_document(series)
         document["drill"] = run.document("drill.json")
         document["experiment"] = run.document("experiment.json")
         document["hunt"] = run.document("hunt.json")
-        drill = run.drill()
+        drill = opened.read_drill()
         if drill is not None:
-            document["drill"] = with_election_records(document["drill"], early.in_drill(drill))
+            document["drill"] = with_election_records(document["drill"], drill)
         if result is None and (run.manifest.kind is RunKind.WATCH or not run.manifest.complete):
             document |= _recorded_incidents_document(run)
     except ResultsError as error:
@@ -292,7 +291,7 @@ def _recorded_incidents_document(run: StoredRun) -> dict[str, Any]:
     names = timeline.node_names
     end = run.manifest.ended or (timeline.watched.view.at if timeline.watched.view else run.manifest.started)
     outages = timeline.outages(run.manifest.started, end)
-    diagnosed = (opened.early_elections.with_diagnosis(outage, timeline.elections) for outage in outages)
+    diagnosed = (opened.completion.with_diagnosis(outage, timeline.elections) for outage in outages)
     document: dict[str, Any] = {
         "elections": [election_document(election, names=names) for election in timeline.elections],
         "open_election": timeline.open_election and election_document(timeline.open_election, names),

@@ -15,7 +15,7 @@ from confman_tui.settings.values import parse_file_path, parse_folder_path
 def run_ids(flags: Flags) -> list[str]:
     """Return ``latest`` and the saved runs' IDs, newest first. Raises UsageError for a bad settings file.
 
-    `RunStore` is not used: it is slow to import, reads every manifest, and converts early results on disk."""
+    `RunStore` is not used: it is slow to import, reads every manifest, and may copy results."""
     runs = _output_dir(flags) / "runs"
     ids = [name for name in _names_in(runs) if os.path.lexists(runs / name / "run.json")]
     if not ids:

@@ -8,6 +8,7 @@ import errno
 import os
 import stat
 import tempfile
+from datetime import datetime
 from pathlib import Path
 
 import platformdirs
@@ -18,6 +19,13 @@ APP_NAME = "confman-tui"
 CONFIG_NAME = "config.toml"
 RUNS_FOLDER = "runs"
 """The folder of the saved runs in ``--output-dir``."""
+MANIFEST_NAME = "run.json"
+EVENT_LOG_NAME = "events.ndjson.gz"
+
+
+def id_for(started: float, scenario: str, tier: str = "") -> str:
+    """Return the preferred run ID, such as ``2026-11-24T13.30.09-write-10u-small``, in local time."""
+    return "-".join(filter(None, (f"{datetime.fromtimestamp(started):%Y-%m-%dT%H.%M.%S}", scenario, tier)))
 
 
 def ensure_home() -> None:

@@ -65,7 +65,7 @@ class BrokenKey(msgspec.Struct, frozen=True):
     """The key's state on each configured node, by base URL: ``as written``, ``nothing``, ``another value``, ``a refused
     value``, ``an error`` or ``not read``, followed by ``(not caught up)`` where the state proves nothing."""
     write: WriteKind | None = None
-    """The kind of the key's last acknowledged write; None in results of early versions."""
+    """The kind of the key's last acknowledged write; None if not recorded."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,7 +112,7 @@ class Verification:
     nodes_read: int = 0
     """The number of nodes that were read; over several runs, the minimum."""
     nodes: int = 0
-    """The number of configured nodes; 0: not known (results of early versions)."""
+    """The number of configured nodes; 0 if not recorded."""
     unreadable: int = 0
     """How many of the lost writes no node can return, although all serve other keys."""
     read_errors: int = 0

@@ -154,9 +154,9 @@ class RunOutcome(AllPercentiles):
     """The totals of each node that received requests, sorted by address. They add up to the run's totals, except for a
     locustfile's requests without a URL."""
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
-    """The totals by kind of operation, which add up to the read and write totals. Empty in runs saved by 0.2.0."""
+    """The totals by kind of operation, which add up to the read and write totals. Empty if not recorded."""
     client_stall_s: float | None = None
-    """The longest that one user went without a success, think time excluded. None without requests, or from 0.2.0."""
+    """The longest that one user went without a success, think time excluded. None if none sent, or not recorded."""
     stalled_users: int = 0
     """How many users had a failed request or waited for at least a second."""
     named: Mapping[str, OperationOutcome] = field(default_factory=dict)
@@ -177,13 +177,13 @@ class RunOutcome(AllPercentiles):
     reset_ignored: bool = False
     """Whether a locustfile reset Locust's statistics during the run, which these totals don't follow."""
     left_out_s: float | None = None
-    """How long the warm-up lasted: less than planned if the run was stopped in it. None if saved before 0.7.0."""
+    """How long the warm-up lasted: less than planned if the run was stopped in it. None if not recorded."""
     server_replies: tuple[ServerReply, ...] = ()
-    """The error responses, in the order of their first occurrence. Empty if saved by 0.7.0 or earlier."""
+    """The error responses, in the order of their first occurrence. Empty if not recorded."""
     client_errors: tuple[ServerReply, ...] = ()
     """The failures without an error response, such as timeouts. Their ``text`` is the client's, and may be empty."""
     window_s: float | None = None
-    """The length of the measured window. None if saved by 0.9.0 or earlier, whose rates are over the whole duration."""
+    """The length of the measured window. None if not recorded: rates are then over the whole duration."""
     final_wait_s: float = 0.0
     """The time from the window's end to ``ended``, in which the run only waited for its last responses."""
     ok_from_warmup: int = 0
@@ -193,7 +193,7 @@ class RunOutcome(AllPercentiles):
     stall_unfinished: bool = False
     """Whether a user was stopped in the middle of a stall."""
     ok_after_window: int = 0
-    """The successes that ended after the window. 0 if saved by 0.10.0 or earlier."""
+    """The successes that ended after the window. 0 if not recorded."""
     shortfall: int = 0
     """Like the backlog of all requests, but from 1 % of the successes on, where `rps` is corrected from 3 % on."""
     think_s: float | None = None

@@ -80,7 +80,7 @@ class Outage:
     """None if it is not known."""
     start_uncertainty_s: float = 0.0
     end_uncertainty_s: float = 0.0
-    """The error (±) of each edge, which add up to ``uncertainty_s``. Early versions saved neither."""
+    """The error (±) of each edge, which add up to ``uncertainty_s``. Both are 0 if not recorded."""
     parts: tuple[DowntimePart, ...] = ()
     """The outage divided by cause, in order of time. The lengths add up to ``seconds``. Empty if not known."""
     diagnosis: ElectionDiagnosis | None = None

@@ -1,10 +1,10 @@
 """Collects the findings (the outcome of each check) of a scenario, drill or series.
 
 Most findings are *recorded*: a check made them when the run ended, and they were saved with it. Those on durability,
-reads and downtime are *derived* from the saved counts instead, so that old runs have them too and repeats add up. A
+reads and downtime are *derived* from the saved counts instead, so that every run has them and repeats add up. A
 derived finding takes only its evidence and examples from the recorded one.
 
-A drill keeps its counts in the result of its load. One that an early release saved has them, and its findings, in its
+A drill keeps its counts in the result of its load. One whose verdict is only saved has them, and its findings, in its
 own fields (``is_saved_verdict``). ``drill.measured`` is whichever of the two has the counts.
 
 The module also builds the finding on a user's locustfile.
@@ -181,7 +181,7 @@ class LocustfileRan(Statement, frozen=True):
     detail: str
     is_complete: bool
     cause: LocustfileProblem | None = None
-    """None without a problem, and in runs that 0.7.0 saved."""
+    """None without a problem, or if not recorded."""
 
     @property
     def word(self) -> Reason:

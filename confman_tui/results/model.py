@@ -137,7 +137,7 @@ class Change:
     is_large: bool = False
     """Whether ``compare`` calls the change better or worse by its size alone."""
     has_noise_band: bool = False
-    """Whether ``is_large`` covers repeats too, which it does not in results of 0.10.0 or earlier."""
+    """Whether ``is_large`` covers repeats too."""
 
     @property
     def within_noise(self) -> bool | None:
@@ -164,7 +164,7 @@ class Comparison:
     """Keys in the cluster before the previous run."""
     changes: tuple[Change, ...]
     comparable: bool | None = None
-    """Whether ``compare`` accepts the two runs. None if saved by 0.7.0 or earlier."""
+    """Whether ``compare`` accepts the two runs. None if not recorded."""
     new_nodes: Literal["old", "new"] | None = None
     """Which of the two runs began on newly started nodes, if the other is not known to have done so too."""
     more_failures: Literal["old", "new"] | None = None
@@ -305,8 +305,6 @@ class ScenarioResult(UsedParameters):
     """Whether the run fails if the generator was the limit (``--strict``)."""
     strict_reads: bool = False
     """Whether non-linearizable reads fail the run (``--check-reads strict``)."""
-    troubles: tuple[ExitReason, ...] = ()
-    """Of a saved run, as text: the findings without a check, such as an interruption or a file that was not saved."""
     remarks: tuple[str, ...] = ()
     """Caveats about interpreting results of the system under test."""
     protocol: str = "http"
@@ -322,15 +320,15 @@ class ScenarioResult(UsedParameters):
     unobserved: tuple[Unobserved, ...] = ()
     """The intervals without evidence about the cluster or a node, over all repeats and in order."""
     node_names: Mapping[str, str] = field(default_factory=dict)
-    """The name by which each node is shown, by base URL; empty in results of early versions."""
+    """The name by which each node is shown, by base URL; empty if not recorded."""
     longest_failure_s: float | None = None
-    """The longest that a failed request waited, over all repeats; None without failures, and in early versions."""
+    """The longest that a failed request waited, over all repeats; None without failures, or if not recorded."""
     node_times: tuple[NodeTime, ...] = ()
     """The nodes that were out of service, over all repeats."""
     caveat: str = ""
     """The part of ``note`` that no finding has, such as that the run was stopped to spare the cluster's quota."""
     reproduce: tuple[str, ...] = ()
-    """The arguments of the command that repeats the run; empty in early versions."""
+    """The arguments of the command that repeats the run; empty if not recorded."""
     reproduce_needs: tuple[RepeatNeed, ...] = field(default=(), kw_only=True)
     """What must be added to that command."""
     open_election: Election | None = field(default=None, kw_only=True)
@@ -339,7 +337,7 @@ class ScenarioResult(UsedParameters):
     """The folder in which the nodes' data was kept after a failure; empty if it was not."""
     parts: tuple[ScenarioResult, ...] = ()
     """Each repeat's own result, from which the verdict follows; the other fields only give their totals. Empty for one
-    run, and for the repeats that releases up to 0.6.0 saved."""
+    run, or if not recorded."""
     missed_elections: int | None = 0
     """The most elections that the ``unobserved`` intervals can hide, plus one that had not ended; None: any number."""
     unobserved_writes_s: tuple[float, ...] = ()
@@ -354,7 +352,7 @@ class ScenarioResult(UsedParameters):
     """From when until when users waited in the last repeat's longest stall, in seconds into the run; None if nobody
     waited for a second."""
     stuck_nodes: tuple[StuckNode, ...] | None = None
-    """Those at the end of the last repeat; None in results of 0.11.0 or earlier."""
+    """Those at the end of the last repeat; None if not recorded."""
     logged_errors: tuple[NodeErrors, ...] = ()
     """Of the last repeat. After a fault, only those of nodes that were restarted."""
     warmth: Warmth = Warmth.UNKNOWN
@@ -448,7 +446,7 @@ class DrillRound:
     no_return: str = ""
     """Why the node did not recover in time; empty if it did or was not waited for."""
     back: NodeRecovery | None = None
-    """The phases of the node's recovery and their effect on writes; None in drills of early versions."""
+    """The phases of the node's recovery and their effect on writes; None if not recorded."""
     began: float | None = None
     ended: float | None = None
     """``began`` is when the fault was requested, ``ended`` is after the node's recovery; both are epoch seconds."""
@@ -485,8 +483,8 @@ class DrillRound:
 class DrillResult:
     """The result of a drill: rounds of injected faults, under a ``load`` that is its one part.
 
-    The fields from ``verification`` to ``protocol`` are set only in a drill whose load is not at hand, or that a
-    release up to 0.6.0 has saved. They are then what its file says.
+    The fields from ``verification`` to ``protocol`` are set only in a drill whose load is not at hand, or whose own
+    findings were not recorded. They are then what its file says.
     """
 
     rounds: tuple[DrillRound, ...]

@@ -14,7 +14,7 @@ AnyResult = ScenarioResult | DrillResult | RunSeries
 
 
 def runs_in(result: AnyResult) -> list[ScenarioResult]:
-    """Return the leaves, in order. Early versions did not save each repeat by itself, so their repeats are one leaf."""
+    """Return the leaves, in order. Repeats that were not recorded one by one are one leaf."""
     match result:
         case ScenarioResult():
             return list(result.parts) or [result]

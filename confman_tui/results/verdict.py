@@ -255,8 +255,8 @@ def _reasons_of_drill(drill: DrillResult) -> list[VerdictReason]:
 def _finding_of_saved_reason(reason: ExitReason, checks: Sequence[Finding]) -> Finding:
     """Return the check's finding that the reason was saved for, or else a finding with the reason's own text.
 
-    Releases up to 0.6.0 saved a drill's reasons as text, apart from the findings of its checks, which have the
-    evidence. A finding belongs to a reason if it has the same exit code, and the same word or text.
+    A drill's file has its reasons as text, apart from the findings of its checks, which have the evidence. A finding
+    belongs to a reason if it has the same exit code, and the same word or text.
     """
     with_same_code = [finding for finding in checks if finding.affects_verdict and finding.exit_code == reason.code]
     matches = [finding for finding in with_same_code if finding.word == reason.word or finding.summary == reason.text]

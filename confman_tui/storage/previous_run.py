@@ -24,8 +24,8 @@ from confman_tui.results.statistics.noise import difference
 from confman_tui.results.statistics.repeats import repeated, repetitions_of, values_of
 from confman_tui.settings import Settings
 from confman_tui.storage.files.output_folder import ResultsError, path_of
-from confman_tui.storage.files.summary import read_summary
 from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.result_files import read_summary
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 from confman_tui.storage.runs.run_store import RunStore, related_runs_in
 

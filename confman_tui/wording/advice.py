@@ -76,7 +76,7 @@ def _own_advice(finding: Finding, context: AdviceContext) -> Advice:
 
 def _general_advice(finding: Finding) -> Advice | None:
     """Return what holds for the finding's reason or check, whatever the cause. No more is known of a finding that was
-    saved as text, as in an experiment's sample and by releases up to 0.6.0, or by a later version."""
+    saved as text, as in an experiment's sample, or whose statements are of an unknown kind."""
     if finding.check == DURABILITY and finding.exit_code == EXIT_DATA_LOSS:
         kind = ExampleKind.LOST if finding.example is None else finding.example.kind
         return _ON_WRITES.get(kind, WritesReadBackWording.lost)

@@ -20,12 +20,13 @@ from pathlib import Path
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.timeline.watch_summary import WatchSummary
-from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
+from confman_tui.session.event_log.recording import Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     ClusterChanged,

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from confman_tui.storage.files.summary import read_summary
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support.keys import ADMIN
 from tests.support.locustfile_runs import write_locustfile
 from tests.support.lying_servers import LyingCluster

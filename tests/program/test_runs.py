@@ -12,9 +12,9 @@ from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
 from confman_tui.commands.saved_runs import run_runs
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import SampleRecorded
 from confman_tui.settings import resolve
 from confman_tui.storage.runs.run_store import RunStore

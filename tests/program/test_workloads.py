@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.storage.files.summary import read_summary
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support.workloads import ON_EVERY_SYSTEM, run_without_failures
 
 pytestmark = pytest.mark.heavy

@@ -19,10 +19,11 @@ from confman_tui.results.model import DrillResult, DrillRound
 from confman_tui.results.verdict import label_of
 from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.storage.files.drill_files import drill_document, save_drill
 from confman_tui.storage.files.formats import from_json, to_json
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.runs.manifest_file import manifest_from
+from confman_tui.storage.runs.result_files import read_drill
 from tests.support import result_samples as samples
 from tests.support.pages import headline, in_pipe
 

@@ -18,7 +18,8 @@ from confman_tui.presentation.tables.drill_table import brief_rounds_table, reco
 from confman_tui.results.model import DrillResult, DrillRound
 from confman_tui.results.statistics.drill_rounds import distribution
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.storage.files.drill_files import drill_document, save_drill
+from confman_tui.storage.runs.result_files import read_drill
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 

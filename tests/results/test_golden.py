@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.storage.files.drill_files import read_drill, save_drill
-from confman_tui.storage.files.series_files import read_series, save_series
-from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.files.series_files import save_series
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.result_files import read_drill, read_series, read_summary
 from tests.support import program
 from tests.support.result_samples import settings_for
 

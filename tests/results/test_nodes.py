@@ -12,7 +12,8 @@ from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import save_series
-from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 

@@ -10,7 +10,8 @@ from confman_tui.measurement.outcome import UncorrectedLatencies
 from confman_tui.results.model import RateChange
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
-from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
 

@@ -11,7 +11,7 @@ from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.storage.files.scenario_json import scenario_document
-from confman_tui.storage.files.summary import read_summary
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support.simulation import engine
 from tests.support.simulation.session import open_session, run_command
 from tests.support.timed_cluster import TimedCluster, all_fail, all_hang, constant, every, figures_in, one_hangs, queue

@@ -13,8 +13,8 @@ from confman_tui.results.comparison.earlier_rule import NOTE_ON_WINDOWS
 from confman_tui.results.comparison.model import ComparisonVerdict, SidesFlaw
 from confman_tui.results.series_text import series_headline_texts
 from confman_tui.session.events import SeriesEnded
-from confman_tui.storage.files.summary import read_summary
 from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.result_files import read_summary
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.simulation import engine
 from tests.support.simulation.session import run_command

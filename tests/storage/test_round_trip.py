@@ -20,10 +20,11 @@ from confman_tui.results.command import CommandResult, saved_id_of_part
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
+from confman_tui.storage.files.drill_files import drill_document, save_drill
 from confman_tui.storage.files.scenario_json import scenario_document
-from confman_tui.storage.files.series_files import read_series, save_series, series_document
-from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.series_files import save_series, series_document
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.result_files import read_drill, read_series, read_summary
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment

@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.paths import id_for
 from confman_tui.results.manifest import (
     ClusterInfo,
     Machine,
@@ -21,7 +22,7 @@ from confman_tui.results.run_kind import RunKind
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.storage.files.summary import save_result
-from confman_tui.storage.runs.run_folder import RunFolder, id_for
+from confman_tui.storage.runs.run_folder import RunFolder
 from tests.support import result_samples
 
 MACHINE = Machine(cores=2, model="EPYC", memory_bytes=8 * 1024**3, kernel="Linux 6.1", python="3.12.1")

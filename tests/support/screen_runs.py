@@ -11,6 +11,7 @@ from hdrh.histogram import HdrHistogram
 
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.core.paths import id_for
 from confman_tui.measurement.histogram import encode
 from confman_tui.results.manifest import (
     ClusterInfo,
@@ -31,7 +32,7 @@ from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.manifest_file import write_manifest
-from confman_tui.storage.runs.run_folder import RunFolder, id_for
+from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from tests.support import result_samples, screen_story
 from tests.support.health import view_of

@@ -66,7 +66,7 @@ def counter_example(history: RunHistory, namespace: str, kind: ExampleKind, wron
 
 
 def _final_reads(log: OperationLog, namespace: str) -> dict[str, dict[str, Operation]]:
-    """Return the reads by key and node. A run saved by 0.7.0 or earlier has only the leader's `Kind.GET`."""
+    """Return the reads by key and node. If each node's read was not recorded, the cluster's `Kind.GET` stands in."""
     of_each_node = list(log.of_kinds(Kind.VERIFY, namespace=namespace))
     reads: dict[str, dict[str, Operation]] = {}
     for read in of_each_node or log.of_kinds(Kind.GET, namespace=namespace):

@@ -149,7 +149,7 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
         )
     if verdict.unobserved_s and strict:
         return replace(finding, status=FindingStatus.INCONCLUSIVE, brief=Reason.READS_UNDECIDED)
-    if violated and verdict.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
+    if violated and verdict.promise:  # empty if not recorded
         return replace(finding, brief=Reason.STALE_READS if verdict.stale else Reason.NOT_LINEARIZABLE)
     if verdict.conclusive and not verdict.unexplained:
         return replace(finding, status=FindingStatus.PASSED)

@@ -84,7 +84,7 @@ class SymptomKind(StrEnum):
     NONE_RESPONDED = "none_responded"
     NOT_OF_RAFT = "not_of_raft"
     """The downtime's writes did not wait for the leader: they were refused, for example, or never reached it."""
-    # Only diagnoses that 0.9.0 saved have these.
+    # No rule finds these, but a saved diagnosis may have them.
     HANDOVER = "handover"
     SLOW_HEARTBEAT = "slow_heartbeat"
     SLOW_POLL = "slow_poll"
@@ -104,10 +104,7 @@ class Symptom:
 
 @dataclass(frozen=True, slots=True)
 class ElectionDiagnosis:
-    """One cause that has direct evidence, or else the usual causes of what was seen.
-
-    In diagnoses that version 0.9.0 saved, a list of usual causes does not end with `DiagnosedCause.OTHER`.
-    """
+    """One cause that has direct evidence, or else the usual causes of what was seen."""
 
     causes: tuple[DiagnosedCause, ...]
     node: str | None = None

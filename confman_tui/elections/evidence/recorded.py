@@ -70,7 +70,7 @@ class Quantity(StrEnum):
     APPLY = "apply"
     HEARTBEAT = "heartbeat"
     POLL = "poll"
-    """Only in the evidence that 0.9.0 saved."""
+    """Nothing measures it, but saved evidence may have it."""
     COMPACTION = "compaction"
     """In bytes."""
     SCRAPE_IN_SILENCE = "scrape_in_silence"

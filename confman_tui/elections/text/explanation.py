@@ -140,7 +140,7 @@ def downtime_start_text(election: Election) -> str:
 
 def is_only_stall(election: Election) -> bool:
     """Return whether there was no election, or is none so far. On a system without terms, a leader that stepped
-    down and leads again has won an election, although runs that earlier versions saved call that a stall."""
+    down and leads again has won an election, even if `Election.stalled` is set."""
     if election.is_loss_presumed:
         return True
     return election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election))

@@ -23,7 +23,6 @@ from confman_tui.results.disruptions import cause_in_place_of_advice, downtime_e
 from confman_tui.results.findings import measured_runs
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.tree import AnyResult, runs_in
@@ -38,7 +37,7 @@ def shown_finding(
     leaves "0 lost" to the page's tile."""
     runs = list(chain.from_iterable(map(runs_in, results)))
     summary = _summary_for_people(finding, results, runs, names, with_lost_count=with_lost_count)
-    if len(runs) == 1 and len(runs[0].repeats) < 2:  # early versions saved no origin
+    if len(runs) == 1 and len(runs[0].repeats) < 2:  # unless the finding has an origin of its own
         finding = finding.with_axis_origin(first_request_at(runs[0]))
     return replace(finding, summary=summary, evidence=named_evidence(finding.evidence, names))
 
@@ -62,7 +61,7 @@ def _summary_for_people(
         # of repeats, the totals may have a worse finding than this one
         is_of_totals = durability_finding(verification).status is finding.status
         text = durability_text(verification, names, runs, with_lost_count=with_lost_count) if is_of_totals else ""
-    return text or in_present_words(finding_text(finding, names))
+    return text or finding_text(finding, names)
 
 
 def expected_reads_text(finding: Finding) -> str:

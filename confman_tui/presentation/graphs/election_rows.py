@@ -61,7 +61,7 @@ def _event_row(event: ElectionEvent, election: Election, name_of: NodeNames) -> 
 
 
 def _steps_without_event(election: Election) -> Iterator[ElectionEvent]:
-    """Yield the measured steps that have no event, as in the runs of early releases."""
+    """Yield the measured steps that have no recorded event."""
     times = times_of(election)
     recorded = {event.kind for event in election.events}
     leader = election.new_leader

@@ -5,7 +5,6 @@ from __future__ import annotations
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.formatting import one_line
-from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.wording.check_prefix import with_check_prefix
 from confman_tui.wording.finding_text import finding_text
 
@@ -18,5 +17,5 @@ STATUS_GLYPHS = {
 
 
 def finding_line(finding: Finding, names: NodeNames = NO_NAMES) -> str:
-    text = in_present_words(finding_text(finding, names))
+    text = finding_text(finding, names)
     return one_line(with_check_prefix(text, finding.check, finding.status), 600)

@@ -59,7 +59,7 @@ def _tally_of(outcomes: Sequence[RunOutcome]) -> FailureTally:
 
 
 def _error_text_notes(outcomes: Sequence[RunOutcome], causes: set[Cause], names: NodeNames) -> list[str]:
-    """List the error texts of the causes whose replies were not recorded, as in the runs of earlier releases."""
+    """List the error texts of the causes whose replies were not recorded."""
     if not causes:
         return []
     requests_by_text: Counter[str] = Counter()

@@ -90,7 +90,7 @@ def target_rate_note(result: ScenarioResult) -> str:
 
 
 def unsent_requests_note(result: ScenarioResult) -> str:
-    """Say how many due requests were never sent, for a run of 0.9.0 or earlier. Later runs have a warning for that."""
+    """Say how many due requests were never sent, if the run has no measured window. With one, that is a warning."""
     outcome = result.outcome
     if result.rate is None or not outcome.not_started or outcome.window_s is not None:
         return ""
@@ -139,7 +139,7 @@ def _timeout_limit_text(result: ScenarioResult) -> str:
         return ", by the locustfile's own limits"
     limits = []
     timeout_s = result.request_timeout_s
-    # A request may have timed out sooner: earlier versions gave up connecting after 1 s.
+    # The limit is named only if a request has waited that long.
     longest_wait_s = result.longest_failure_s or timeout_s
     if longest_wait_s >= _TIMEOUT_REACHED_SHARE * timeout_s:
         limits.append(f"--request-timeout {timeout_s:g}s")
@@ -156,7 +156,7 @@ def slower_failures_note(result: ScenarioResult) -> str:
     timeouts = result.outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
 
     waited_s = result.longest_failure_s
-    if not waited_s and timeouts and not result.outcome.named:  # earlier versions did not record the wait
+    if not waited_s and timeouts and not result.outcome.named:  # the wait was not recorded
         waited_s = result.request_timeout_s
     long_stall_s = result.stall.seconds if result.stall and result.stall.seconds >= STALL_THRESHOLD_S else 0.0
     were_slower = timeouts or (waited_s or long_stall_s) * 1e6 > slowest_us

@@ -80,7 +80,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
         ("requests", count(outcome.requests)),
         ("reads, writes ok", f"{outcome.reads_ok:,}, {outcome.writes_ok:,}"),
         ("throughput", len(result.repeats) > 1 and f"{rate(outcome.rps)} req/s"),  # otherwise its tile has it
-        # releases up to 0.11.0 did not count a locustfile's redirects, and saved 0
+        # of a locustfile, 0 can also mean that they were not recorded
         ("redirected", (outcome.redirected or not outcome.named) and count(outcome.redirected)),
         ("redirects took", outcome.redirect_p50_us and redirects),
         ("rate", result.rate and format_target_rate(result.rate) + last_rate),

@@ -20,20 +20,6 @@ _LABEL_BY_SAVED_WORD = {
     r"0 lost and ([\d,]+) doubled updates": r"\1 doubled updates",
 }
 """Patterns, because the run history and an experiment's samples have nothing but the saved word."""
-_PRESENT_BY_OLD_PHRASE = {
-    # Matches "1 acknowledged write different on a node for good", but not if the 1 is the last digit of a number.
-    r"(?<![\d,])1 (?:acknowledged )?write different on a node for good": "1 key differs on a node",
-    r"(?:acknowledged )?writes different on a node for good": "keys differ on a node",
-    r"\b0 lost and 0 doubled updates": "no update lost or doubled",
-    # Matches counts of zero, such as the ", 0 conflicts" of "40 swapped, 0 conflicts".
-    r"(?<= swapped), 0 conflicts|, 0 indeterminate(?=\))|(?<= took effect), 0 recovered": "",
-    r"(?<=\d )refused(?= writes? present)": "rejected",
-    r"(?<=\b503 )not replicated": "outcome unknown",
-    r"\b(add it|add them|this program) anew": r"\1 again",
-    r"they are lost for good": "they are permanently lost",
-}
-_LOST_AND_DOUBLED = re.compile(r"\d[\d,]* lost and [\d,]+ doubled updates")
-"""Matches ``1,200 lost and 0 doubled updates``."""
 
 
 def counted_label(word: str) -> str:
@@ -43,13 +29,6 @@ def counted_label(word: str) -> str:
             if found := re.fullmatch(pattern, word):
                 return found.expand(label)
     return word
-
-
-def in_present_words(sentence: str) -> str:
-    """Replace the phrases of earlier releases in a sentence that was saved without its statement."""
-    for pattern, phrase in _PRESENT_BY_OLD_PHRASE.items():
-        sentence = re.sub(pattern, phrase, sentence)
-    return _LOST_AND_DOUBLED.sub(lambda found: counted_label(found[0]), sentence)
 
 
 def wrong_nodes_suffix(example: Example | None) -> str:

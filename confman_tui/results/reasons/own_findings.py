@@ -53,13 +53,7 @@ def unsaved_file_finding(error_message: str) -> Finding:
 
 def troubles_of(run: ScenarioResult) -> list[Finding]:
     """Return the run's failures that have nothing to do with its metrics: an interruption, or a file not saved."""
-    repeats = run.parts or [run]
-    troubles = []
-    for repeat in repeats:
-        troubles += [finding for finding in repeat.findings if not finding.check]
-    # a saved run has them as text
-    for repeat in repeats:
-        troubles += [Finding.of_saved_reason(reason) for reason in repeat.troubles]
+    troubles = [finding for repeat in run.parts or [run] for finding in repeat.findings if not finding.check]
     without_duplicates = {trouble.identity: trouble for trouble in troubles}
     return list(without_duplicates.values())
 
@@ -140,8 +134,8 @@ def _count_findings(run: ScenarioResult) -> Iterator[Finding]:
 def _uncounted_request_findings(run: ScenarioResult) -> Iterator[Finding]:
     """Warn of the requests that are in no metric, because they were never sent or never ended.
 
-    Runs of 0.9.0 or earlier, which have no ``window_s``, get no such warning. Their last few requests were often not
-    sent, however fast the cluster was.
+    A run without a measured window gets no such warning: its last few requests were often not sent, however fast the
+    cluster was.
     """
     outcomes = [part.outcome for part in run.parts or [run] if part.outcome.window_s is not None]
     never_sent = sum(outcome.not_started for outcome in outcomes)

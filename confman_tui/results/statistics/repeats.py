@@ -43,7 +43,7 @@ _OPTIONAL_VERIFICATION_COUNT_FIELDS = (
     "lost_deletes",
     "lost_interrupted",
 )
-"""Counts that may be missing in documents of early versions."""
+"""Counts that are 0 if not recorded."""
 _READ_CHECK_COUNT_FIELDS = (
     "reads",
     "refused",
@@ -102,9 +102,8 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
     return replace(
         last,
         parts=tuple(parts),
-        # These two are read from the parts. The parent must not show those of the last repeat as its own.
+        # These are read from the parts. The parent must not show those of the last repeat as its own.
         findings=(),
-        troubles=(),
         repeats=_numbered_repetitions(parts),
         **joined_fields,
         node_times=_total_node_times(parts),

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from copy import copy
 from dataclasses import replace
 from itertools import pairwise, takewhile
@@ -368,23 +368,3 @@ def shown_elected_at(election: Election) -> float:
     times = times_of(election)
     at_s = times.serving_s if times.elected_s is None else times.elected_s
     return elected_at(election) if at_s is None else election.origin + max(at_s, election.lost_s or 0.0)
-
-
-def outages_from_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
-    """Derive outages for results of early versions, which measured write downtime only during elections."""
-    outages = []
-    for election in elections:
-        downtime_s = election.without_writes_s
-        if downtime_s is None:
-            continue
-        end = election.origin + (election.first_write_s or downtime_s)
-        outages.append(
-            Outage(
-                start=end - downtime_s,
-                seconds=downtime_s,
-                uncertainty_s=election.write_uncertainty_s,
-                fault=election.fault,
-                cause="" if election.fault is not None else saved_cause_text(election),
-            )
-        )
-    return tuple(outages)

@@ -23,15 +23,6 @@ def with_evidence_of_timeline(run: ScenarioResult, timeline: RunTimeline) -> Sce
     return replace(run, stall_period_s=period_s, stuck_nodes=() if health is None else tuple(_stuck_nodes(health)))
 
 
-def lacks_evidence(run: ScenarioResult) -> bool:
-    """Return whether the run was saved without that evidence, and its page could use it. Reading its events takes a
-    while, and a node that is stuck without a fault has a warning anyway."""
-    if run.stuck_nodes is not None:
-        return False
-    has_stall_and_snapshots = run.snapshots is not None and run.outcome.stalled_users > 0
-    return has_stall_and_snapshots or bool(run.returns)
-
-
 def _stuck_nodes(health: ClusterHealth) -> Iterator[StuckNode]:
     """Yield the members that have such a problem, unless a fault that is still in effect explains it."""
     for member in health.members:

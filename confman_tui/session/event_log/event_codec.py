@@ -12,11 +12,10 @@ from typing import Any, get_args
 import msgspec
 
 from confman_tui.measurement.sample import SecondSample
-from confman_tui.session.events import Event, HealthChanged, SampleRecorded, ScenarioEnded, SeriesEnded
+from confman_tui.session.events import Event, HealthChanged, SampleRecorded
 from confman_tui.storage.files.event_lines import EventLineError as EventLineError
 from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError
 from confman_tui.storage.files.event_lines import saved_name
-from confman_tui.storage.files.formats import with_legacy_reasons_fixed
 from confman_tui.storage.runs.saved_health import HealthAwareDecoder, saved_health
 
 EVENT_TYPES: Mapping[str, type[Event]] = {saved_name(kind): kind for kind in get_args(Event)}
@@ -40,15 +39,6 @@ class EventCodec(HealthAwareDecoder):
         except UnicodeEncodeError:
             # a node's text may contain lone surrogates (\ud800), which UTF-8 can't encode
             return self._encode(_replace_lone_surrogates(msgspec.to_builtins(line, enc_hook=_path_or_mapping_as_json)))
-
-    def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
-        """Decode the JSON ``fields`` of an event whose class is called ``name``."""
-        match event := super().decode(name, fields):
-            case ScenarioEnded(result):
-                return replace(event, result=with_legacy_reasons_fixed(result))
-            case SeriesEnded(series):
-                return replace(event, series=with_legacy_reasons_fixed(series))
-        return with_legacy_reasons_fixed(event)
 
 
 def _with_bucketed_latencies(sample: SecondSample) -> SecondSample:

@@ -25,7 +25,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.storage.files.output_folder import ResultsError
-from confman_tui.storage.runs.early_elections import EarlyElections
+from confman_tui.storage.migrations.from_events.completion import Completion
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Playback speeds, as multiples of real time."""
@@ -40,7 +40,7 @@ class RecordedEvents:
     def __init__(self, path: Path) -> None:
         """Read the file. Raises ResultsError if it is unreadable or has no events."""
         self._reader = EventsReader(path)
-        self._early_elections = EarlyElections(path.parent)
+        self._completion = Completion(path.parent)
         self._lines: list[RawEventLine] = []
         self._times = array("d")
         for line in self._reader.lines():
@@ -96,17 +96,17 @@ class RecordedEvents:
         event: Event = self._reader.codec.decode(line.name, line.fields)
         match event:
             case ElectionAdvanced(election):
-                return replace(event, election=self._early_elections.with_events(election, line.at))
+                return replace(event, election=self._completion.with_events(election, line.at))
             case ElectionMeasured(election) | ElectionEventsAdded(election):
-                return replace(event, election=self._early_elections.with_events(election))
+                return replace(event, election=self._completion.with_events(election))
             case WindowClosed(window) | WindowRevised(window):
-                return replace(event, window=self._early_elections.with_parts(window))
+                return replace(event, window=self._completion.with_parts(window))
             case ScenarioEnded(result):
-                return replace(event, result=self._early_elections.in_result(result))
+                return replace(event, result=self._completion.in_result(result))
             case DrillRoundEnded(round_):
-                return replace(event, round=self._early_elections.in_round(round_))
+                return replace(event, round=self._completion.in_round(round_))
             case DrillResult():
-                return self._early_elections.in_drill(event)
+                return self._completion.in_drill(event)
         return event
 
     def skip_invalid_event(self, index: int, error: ValueError) -> None:

@@ -15,6 +15,7 @@ import msgspec
 
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.paths import id_for
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.history.finding import Finding
 from confman_tui.measurement.plan import RunPlan
@@ -39,7 +40,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment
-from confman_tui.storage.runs.run_folder import RunFolder, id_for
+from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import saved_reasons

@@ -1,7 +1,7 @@
-"""Writes and reads ``_drill.json``, and writes ``_drill_rounds.csv``. File errors raise ResultsError.
+"""Writes ``_drill.json`` and ``_drill_rounds.csv``. File errors raise ResultsError.
 
 A drill injects a fault in each of several rounds. `drill_document` is the JSON that ``--json`` prints, with a row for
-each round. The CSV file has some fields of each row. The JSON file has further fields, from which `read_drill` can
+each round. The CSV file has some fields of each row. The JSON file has further fields, from which `drill_from` can
 restore the whole result. As in `scenario_json.py`, a ``*_document`` function converts to JSON, and a ``*_fields``
 function converts that back to a constructor's arguments.
 """
@@ -24,7 +24,7 @@ from confman_tui.results.statistics.drill_rounds import (
     restart_progress,
     round_metrics,
 )
-from confman_tui.settings.faults.kinds import POWER_CUT, FaultKind
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
@@ -40,15 +40,12 @@ from confman_tui.storage.files.election_files import (
 )
 from confman_tui.storage.files.environment import cluster_document
 from confman_tui.storage.files.formats import (
-    INVALID_DOCUMENT_ERRORS,
     from_json,
-    read_json,
     to_json,
     write_json,
     write_rows,
 )
 from confman_tui.storage.files.json_fields import copied_fields
-from confman_tui.storage.files.output_folder import SkippedFileError
 from confman_tui.storage.files.scenario_json import findings_document, verdict_and_findings_document
 from confman_tui.wording.verdicts import drill_sentence
 
@@ -201,14 +198,13 @@ def _round_document_only_in_file(round_: DrillRound, names: NodeNames) -> dict[s
     }
 
 
-def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillResult:
-    """Read a drill. Given the result of its ``load``, the verdict is derived again, as it was when the drill ended.
-    Without that, or if the file lacks the drill's own findings, the saved verdict is used."""
-    try:
-        document = read_json(path, "drill")
-        drill = from_json(_drill_fields(document), DrillResult)
-    except INVALID_DOCUMENT_ERRORS as error:
-        raise SkippedFileError(f"{path} is not a drill of confman-tui") from error
+def drill_from(document: Mapping[str, Any], load: ScenarioResult | None) -> DrillResult:
+    """Parse the JSON of `save_drill`. If it is invalid, raise one of `INVALID_DOCUMENT_ERRORS`.
+
+    Given the result of its ``load``, the verdict is derived again, as it was when the drill ended. Without that, or if
+    the drill's own findings were not recorded, the saved verdict is used.
+    """
+    drill = from_json(_drill_fields(document), DrillResult)
     if load is None or document.get("own_findings") is None:
         return replace(drill, load=load)
     return DrillResult(drill.rounds, load=load, own_findings=drill.own_findings, stopped=drill.stopped)
@@ -221,51 +217,30 @@ def _drill_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         **document,
         "rounds": [_round_fields(row, is_rolling_restart) for row in document["rounds"]],
         "verification": None if verification is None else verification_fields(verification),
-        "reasons": [{**reason, "code": reason["exit_code"]} for reason in document["reasons"]],
+        "reasons": [_reason_fields(reason) for reason in document["reasons"]],
         "own_findings": document.get("own_findings") or (),
         "load": None,
     }
 
 
+def _reason_fields(reason: Mapping[str, Any]) -> dict[str, Any]:
+    """The saved text begins with the drill's name, which a verdict adds again."""
+    return {**reason, "code": reason["exit_code"], "text": reason["text"].removeprefix(f"{DRILL_NAME}: ")}
+
+
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
-    fault = fault_fields(row.get("injected_fault"))
-    if fault is None and row["fault"] is not None:
-        fault = _fault_fields_of_old_row(row)
-    power_cuts_at = [fault["at"]] if fault is not None and fault["power_cut"] else []
     election = row["election"]
     recovery = row.get("back")
     fields = {
         **row,
         "rolling": is_rolling_restart,
-        "downtime": row.get("own_downtime", _own_downtime_of_old_row(row, is_rolling_restart)),
+        "downtime": row["own_downtime"],
         "number": row["round"],
-        "fault": fault,
-        "election": None if election is None else election_fields(election, power_cuts_at),
+        "fault": fault_fields(row["injected_fault"]),
+        "election": None if election is None else election_fields(election),
         "back": None if recovery is None else recovery_fields(recovery),
     }
     for name in ("began", "ended"):
         if row.get(name):
             fields[name] = from_iso(row[name])
     return fields
-
-
-def _fault_fields_of_old_row(row: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the fault of a row without ``injected_fault``, as releases up to 0.9.0 wrote it."""
-    is_power_cut = row["fault"] == POWER_CUT
-    return {
-        "kind": FaultKind.KILL if is_power_cut else row["fault"],
-        "power_cut": is_power_cut,
-        "node": row["node"],
-        "at": from_iso(row["fault_at"]),
-        "by": row["fault_by"] or "",
-    }
-
-
-def _own_downtime_of_old_row(row: Mapping[str, Any], is_rolling_restart: bool) -> tuple[float, float] | None:
-    """Return (seconds, uncertainty) for a row without ``own_downtime``; None if its downtime is its election's."""
-    downtime_s = row.get("without_writes_s")
-    election = row["election"] or {}
-    election_downtime_s = rounded(election.get("without_writes_s")) or 0.0
-    if downtime_s is not None and (is_rolling_restart or downtime_s > election_downtime_s):
-        return downtime_s, row["uncertainty_s"]
-    return None

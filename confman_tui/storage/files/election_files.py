@@ -3,7 +3,7 @@ and read checks."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import fields, replace
 from itertools import chain
 from pathlib import Path
@@ -11,14 +11,14 @@ from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
-from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
 from confman_tui.elections.text.of_diagnosis import advice_text
 from confman_tui.elections.text.of_symptoms import symptom_text
 from confman_tui.faults.node_recovery import NodeRecovery
-from confman_tui.history.write_verdict import Breach, Verification
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
@@ -33,7 +33,7 @@ _COLUMNS = (
     *("longest_wait_s", "recover90_s", "writes_missed", "detected_s", "writes_from_poll", "stalled"),
     *("cause", "evidence", "stuck_writes", "stuck_s", "stuck_on", "transfer", "client_stall_s", "stalled_users"),
 )
-_COLUMNS_MISSING_IN_EARLY_VERSIONS = {"detected_s", "writes_from_poll", "stalled", *_COLUMNS[_COLUMNS.index("cause") :]}
+_REQUIRED_COLUMNS = frozenset(_COLUMNS[: _COLUMNS.index("detected_s")])
 _RECOVERY_COLUMNS = tuple(field.name for field in fields(NodeRecovery) if field.name != "unobserved_s")
 _STALE_READ_COLUMNS = (
     *("at", "node", "client", "key", "value", "newest", "broke", "age_s", "uncertainty_s", "ready"),
@@ -100,18 +100,15 @@ def _election_row(election: Election, utc_offset_at: float | None = None) -> dic
     return {name: document[name] for name in _COLUMNS}
 
 
-def election_fields(document: Mapping[str, Any], power_cuts_at: Collection[float] = ()) -> dict[str, Any]:
-    """Convert an election's JSON to `Election` fields, without checking types. Raises KeyError if one is missing.
-    Up to 0.9.0, only its outage or round tells that its fault hit all nodes: ``power_cuts_at`` has those times."""
-    if not set(_COLUMNS) - _COLUMNS_MISSING_IN_EARLY_VERSIONS <= document.keys():
+def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert an election's JSON to `Election` fields, without checking types. Raises KeyError if one is missing."""
+    if not document.keys() >= _REQUIRED_COLUMNS:
         raise KeyError("a step or figure")
-    origin = from_iso(document["origin"])
     fault = None
     if document["fault"] is not None:
-        is_power_cut = any(abs(at - origin) < SAME_ONSET_S for at in power_cuts_at)
-        fault = fault_fields(document.get("injected_fault")) or {"at": origin, "power_cut": is_power_cut}
-        fault |= {"kind": document["fault"], "node": document["fault_node"] or "", "by": document["fault_by"] or ""}
-    return {**document, "origin": origin, "fault": fault}
+        of_row = {"kind": document["fault"], "node": document["fault_node"] or "", "by": document["fault_by"] or ""}
+        fault = fault_fields(document["injected_fault"] | of_row)
+    return {**document, "origin": from_iso(document["origin"]), "fault": fault}
 
 
 def verification_document(verification: Verification | None) -> dict[str, Any] | None:
@@ -123,11 +120,8 @@ def verification_document(verification: Verification | None) -> dict[str, Any] |
 
 def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     """Convert a durability check's JSON to `Verification` fields, without checking types. A missing count raises
-    KeyError, so that it is not mistaken for zero lost writes. Early versions saved only the lost and phantom keys."""
-    broken = document.get("broken")
-    if broken is None:
-        broken = [{"key": key, "breach": Breach.LOST} for key in document.get("lost_keys", ())]
-    return {**document, **{name: document[name] for name in VERIFICATION_COUNT_FIELDS}, "broken": broken}
+    KeyError, so that it is not mistaken for zero lost writes."""
+    return {**document, **{name: document[name] for name in VERIFICATION_COUNT_FIELDS}}
 
 
 def write_elections(directory: Path, tier: str, scenario: str, elections: Sequence[Election]) -> Path:

@@ -11,6 +11,7 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.core.machine.cores import usable_cores
+from confman_tui.results.manifest import Machine
 from confman_tui.settings import Settings
 
 _PACKAGES = ("locust", "geventhttpclient", "gevent", "textual", "httpx")
@@ -79,3 +80,18 @@ def _cpu_model() -> str:
         if name.strip() == "model name" and value.strip():
             return value.strip()
     return platform.processor() or "unknown"
+
+
+def without_python_and_platform(versions: Mapping[str, str]) -> dict[str, str]:
+    return {name: version for name, version in versions.items() if name not in ("python", "platform")}
+
+
+def machine_of(machine_json: Mapping[str, Any], versions: Mapping[str, str]) -> Machine:
+    """Build a manifest's `Machine` from the machine details and versions in the form of a result's JSON file."""
+    return Machine(
+        cores=machine_json["cpu_usable"] or machine_json["cpu_count"],
+        model=machine_json["cpu_model"],
+        memory_bytes=machine_json["memory_bytes"],
+        kernel=f"{machine_json['system']} {machine_json['kernel']}",
+        python=versions["python"],
+    )

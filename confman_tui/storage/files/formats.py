@@ -6,20 +6,15 @@ import csv
 import json
 import os
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
-from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text.command_lines import json_without_commands, without_commands
 from confman_tui.core.text.encoding import decode_text
-from confman_tui.results.formatting import one_line
 from confman_tui.results.formatting import to_json as to_json
-from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, SeriesPoint
-from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 
 INVALID_DOCUMENT_ERRORS = (
@@ -34,14 +29,6 @@ INVALID_DOCUMENT_ERRORS = (
 _TOKENS_PER_WRITE = 4096
 _MAX_FILE_BYTES = 32 * 1024 * 1024
 _MAX_PLAUSIBLE_NUMBER = 1e15
-_SHORT_REASONS_BY_OLD_TEXT = {
-    "no round could be judged": Reason.NO_ROUND_CHECKED,
-    " did not come back: ": Reason.NOT_RECOVERED,
-    " holds could not be shown": Reason.DOWNTIME_NOT_CHECKED,
-    " s was broken in ": Reason.DOWNTIME_OVER_LIMIT,
-    "the program was ended while it ran": Reason.INTERRUPTED,
-}
-"""The short label of an exit reason, by a phrase in the text that old releases saved for the reason."""
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:
@@ -91,28 +78,9 @@ def read_json(path: Path, file_kind: str) -> Any:
 
 def from_json[T](fields: object, model_class: type[T]) -> T:
     """Build a model value from its fields. Raises ValueError for a wrong type or an implausible number."""
-    value: T = with_legacy_reasons_fixed(msgspec.convert(fields, model_class))
+    value = msgspec.convert(fields, model_class)
     _check_numbers(msgspec.to_builtins(value))
     return value
-
-
-def with_legacy_reasons_fixed(loaded: Any) -> Any:
-    """Bring the reasons of a loaded result, which are saved as text, into the form of findings: each with its short
-    label, which early releases omitted or saved wrongly, and without the name of its drill."""
-    match loaded:
-        case ExitReason(text=text, word=saved) if saved in ("", Reason.NO_SUCCESS, Reason.DOWNTIME_OVER_LIMIT):
-            word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
-            return replace(loaded, word=word or Reason(one_line(text.partition(": ")[0], 40)))
-        case DrillResult():
-            reasons = (replace(reason, text=reason.text.removeprefix(f"{DRILL_NAME}: ")) for reason in loaded.reasons)
-            return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, reasons)))
-        case ScenarioResult():
-            return replace(loaded, troubles=tuple(map(with_legacy_reasons_fixed, loaded.troubles)))
-        case SeriesPoint():
-            return replace(loaded, results=tuple(map(with_legacy_reasons_fixed, loaded.results)))
-        case RunSeries():
-            return replace(loaded, points=tuple(map(with_legacy_reasons_fixed, loaded.points)))
-    return loaded
 
 
 def _check_numbers(value: Any) -> None:

@@ -110,7 +110,7 @@ def read_history(folder: Path) -> SavedHistory:
     """Read the history of a saved run; raises ResultsError if it has none, or a damaged one."""
     path = folder / HISTORY_FILE_NAME
     if not path.is_file():
-        raise ResultsError("the run has no history: only finished scenarios and drills have one, since version 0.3.0")
+        raise ResultsError("the run has no history: only finished scenarios and drills have one")
     try:
         with gzip.open(path) as file:
             line = file.readline(_MAX_HEADER_BYTES)

@@ -4,7 +4,7 @@
   and `saved_scenario_document` adds what is needed to restore the result from a file.
 - A ``*_fields`` function turns such a document into the constructor's arguments, from which `from_json` builds and
   validates the objects. It ignores unknown keys, so these functions start from the document, and replace only what
-  differs. A key that comes before ``**document`` is a default for the files of older releases.
+  differs.
 
 Keys are the model's field names, but times are ISO texts and derived metrics are added. The fields of
 `ScenarioResult.outcome` are at the top level. ``copied_fields(x, "a")`` is short for ``{"a": x.a}``.
@@ -12,7 +12,6 @@ Keys are the model's field names, but times are ISO texts and derived metrics ar
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import fields, replace
 from typing import Any
@@ -24,18 +23,17 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.elections.election import cause_counts
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.measurement.failure_causes import SAVED_CAUSE_TEXT, Cause, ServerReply
+from confman_tui.measurement.failure_causes import Cause, ServerReply
 from confman_tui.measurement.generator_use import GAUGES, GeneratorUse
 from confman_tui.measurement.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import lower_bounds_in, values_in
-from confman_tui.results.model import DrillResult, NodeMetrics, ReadRole, RunSeries, ScenarioResult, read_role_of
+from confman_tui.results.model import DrillResult, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.node_timings import node_timings_of, timings_document
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.statistics.trend import first_seconds_differ
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.settings.options.run_parameters import USED_PARAMETERS
 from confman_tui.storage.files.election_files import (
@@ -53,9 +51,8 @@ from confman_tui.storage.files.election_files import (
 from confman_tui.storage.files.formats import from_json, to_json
 from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.wording.finding_text import worded
-from confman_tui.wording.verdicts import run_note, saved_reason_of, saved_reasons
+from confman_tui.wording.verdicts import saved_reason_of, saved_reasons
 
-_DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
 _FAILING_STATUSES = (FindingStatus.FAILED, FindingStatus.INCONCLUSIVE)
 _OUTCOME_FIELDS_ONLY_IN_FILES = (
     "reads_failed",
@@ -384,15 +381,9 @@ def _monitoring_fields(document: Mapping[str, Any], poll_timeout_s: float | None
 
 
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
-    """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
+    """Parse JSON written by `saved_scenario_document`. If it is invalid, raise one of `INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
-    result = _with_unknown_failures(result, document.get("findings", ()))
-    # Older releases saved neither of these.
-    if "caveat" not in document:
-        result = _with_caveat_of_old_note(result)
-    if "outages" not in document:
-        result = replace(result, outages=outages_from_elections(result.elections))
-    return result
+    return _with_unknown_failures(result, document.get("findings", ()))
 
 
 def _with_unknown_failures(result: ScenarioResult, saved: Iterable[Mapping[str, Any]]) -> ScenarioResult:
@@ -415,10 +406,6 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     if uncorrected is not None:
         uncorrected = {**uncorrected, "histogram": histograms.get("uncorrected", "")}
     outcome = {
-        **_DEFAULTS_FOR_EARLY_VERSIONS,
-        "reads_failed": sum(node["reads_failed"] for node in document.get("by_node", ())),
-        "writes_failed": sum(node["writes_failed"] for node in document.get("by_node", ())),
-        "error_causes": _causes_of_old_error_texts(document.get("error_texts", ())),
         **document,
         "started": from_iso(document["start"]),
         "ended": from_iso(document["end"]),
@@ -455,42 +442,14 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return outcome
 
 
-def _causes_of_old_error_texts(texts: Iterable[str]) -> dict[str, Cause]:
-    """Return each error text's cause, which releases up to 0.6.0 saved only as the beginning of the text."""
-    cause_by_beginning = {beginning: cause for cause, beginning in SAVED_CAUSE_TEXT.items()}
-    causes = {}
-    for text in texts:
-        beginning, _, _ = text.partition(": ")
-        if re.match(r"\d{3} from ", text):
-            causes[text] = Cause.ERROR_STATUS
-        elif beginning in cause_by_beginning:
-            causes[text] = cause_by_beginning[beginning]
-    return causes
-
-
-def _with_caveat_of_old_note(result: ScenarioResult) -> ScenarioResult:
-    """Use the note as the caveat, which releases up to 0.6.0 did not save, if the note says more than the one that
-    `run_note` derives from the result."""
-    note = re.sub(r" as the run's own [\d,]+ keys piled up; [^;]*", "", result.note)
-    says_more = not result.aborted and note != run_note(result.outcome, "", result.trend)
-    return replace(result, caveat=result.note) if says_more else result
-
-
 def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     scenario = document.get("scenario", "")
-    # early versions saved these only as settings of the whole program
-    settings = document.get("settings", {})
-    strict = {"strict": settings.get("strict", False), "strict_reads": settings.get("check_reads") == "strict"}
-    faults = filter(None, (outage.get("fault") for outage in document.get("outages", ())))
-    power_cuts_at = [from_iso(fault["at"]) for fault in faults if fault.get("power_cut")]
     return {
-        **strict,
-        "read_role": _read_role_in_early_version(document),
         **document,
-        **_recorded_findings_fields(document),
+        "findings": document["recorded_findings"],
         "scenario": "" if scenario == document["name"] else scenario,
         "outcome": _outcome_fields(document),
-        "elections": [election_fields(election, power_cuts_at) for election in document["elections"]],
+        "elections": [election_fields(election) for election in document["elections"]],
         "open_election": _convert_if_present(document, "open_election", election_fields),
         "outages": [
             {**_with_parsed_time(outage, "start"), "fault": fault_fields(outage.get("fault"))}
@@ -510,29 +469,6 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
         "parts": [result_fields(part) for part in document.get("parts", ())],
     }
-
-
-def _recorded_findings_fields(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the fields that are read from ``recorded_findings``, if the document has those.
-
-    The document's ``findings`` and ``troubles`` are derived from the recorded findings, but releases up to 0.9.0 saved
-    only those two. A *trouble* is a finding that belongs to no check, such as an interruption.
-    """
-    recorded = document.get("recorded_findings")
-    if recorded is None:
-        return {}
-    includes_troubles = any(not finding["check"] for finding in recorded)
-    if includes_troubles:
-        return {"findings": recorded, "troubles": ()}
-    return {"findings": recorded}
-
-
-def _read_role_in_early_version(document: Mapping[str, Any]) -> ReadRole | None:
-    """Infer whether the leader or followers were read. Up to 0.9.0, only the leader at the run's end was saved."""
-    if document["elections"] or document.get("by_member"):
-        return None
-    nodes_read = [node["node"] for node in document.get("by_node", ()) if node["reads"]]
-    return read_role_of(nodes_read, document.get("cluster", {}).get("leader"))
 
 
 def _convert_if_present(

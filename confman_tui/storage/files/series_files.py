@@ -1,4 +1,4 @@
-"""Writes and reads the JSON and CSV files of a series, sweep or capacity search. File errors raise ResultsError."""
+"""Converts a series, sweep or capacity search to JSON and back, and writes its files. That may raise ResultsError."""
 
 from __future__ import annotations
 
@@ -16,15 +16,12 @@ from confman_tui.results.statistics.repeats import median_of, repetitions_of, sp
 from confman_tui.settings import Settings
 from confman_tui.storage.files.environment import environment_document
 from confman_tui.storage.files.formats import (
-    INVALID_DOCUMENT_ERRORS,
     from_json,
-    read_json,
     to_json,
     write_json,
     write_rows,
 )
 from confman_tui.storage.files.json_fields import copied_fields
-from confman_tui.storage.files.output_folder import SkippedFileError
 from confman_tui.storage.files.scenario_json import (
     findings_document,
     result_fields,
@@ -120,20 +117,10 @@ def save_series(
     return series
 
 
-def read_series(path: Path) -> RunSeries:
-    try:
-        document = read_json(path, "series")
-        of_early_versions = {"is_trial": document["series"] == SeriesKind.CAPACITY}
-        points = [
-            {
-                "value": point["value"],
-                "results": [of_early_versions | result_fields(result) for result in point["results"]],
-            }
-            for point in document["points"]
-        ]
-        return from_json({**document, "kind": document["series"], "points": points}, RunSeries)
-    except INVALID_DOCUMENT_ERRORS as error:
-        raise SkippedFileError(f"{path} is not a series of confman-tui") from error
+def series_from(document: Mapping[str, Any]) -> RunSeries:
+    """Parse the JSON of `save_series`. If it is invalid, raise one of `INVALID_DOCUMENT_ERRORS`."""
+    points = [{**point, "results": list(map(result_fields, point["results"]))} for point in document["points"]]
+    return from_json({**document, "kind": document["series"], "points": points}, RunSeries)
 
 
 def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:

@@ -1,8 +1,7 @@
-"""Writes and reads a scenario's ``_summary.json``, and builds the document that ``--json`` prints."""
+"""Writes a scenario's ``_summary.json``, and builds the document that ``--json`` prints."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -21,11 +20,10 @@ from confman_tui.storage.files.election_files import (
     write_verification,
 )
 from confman_tui.storage.files.environment import cluster_document, environment_document
-from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
-from confman_tui.storage.files.output_folder import SkippedFileError, path_of
+from confman_tui.storage.files.formats import write_json
+from confman_tui.storage.files.output_folder import path_of
 from confman_tui.storage.files.scenario_json import (
     findings_document,
-    result_from,
     saved_scenario_document,
     scenario_document,
     verdict_document,
@@ -78,19 +76,6 @@ def save_result(
     result = replace(result, files=tuple(dict.fromkeys((*result.files, *written))))
     write_json(summary, {**saved_scenario_document(result), **environment_document(settings, cluster)})
     return result
-
-
-def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
-    """Return the result and the whole document of a ``_summary.json``. Raises ResultsError."""
-    try:
-        document = read_json(path, "summary")
-        return result_from(document), document
-    except INVALID_DOCUMENT_ERRORS as error:
-        if isinstance(error, (json.JSONDecodeError, UnicodeDecodeError)):
-            why = "is broken"
-        else:
-            why = "is not a summary of confman-tui" if is_wrong_schema_error(error) else "contains invalid values"
-        raise SkippedFileError(f"{path} {why}") from error
 
 
 def with_verdict_of_command(document: Mapping[str, Any], command: CommandResult) -> dict[str, Any]:

@@ -11,8 +11,8 @@ from msgspec import Struct, structs
 from confman_tui.clients.poll_kind import TIMED_OUT
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem, Severity
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
-from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.results.timeline.observed_events import HealthChanged
+from confman_tui.storage.migrations.saved_sentences import in_present_words
 
 _PAST_TENSE: Final = {
     "is": "was",

@@ -4,22 +4,21 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import get_args
 
 import msgspec
 
-from confman_tui.faults.report import with_unproven_recoveries
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.results.timeline.stalls_and_stuck_nodes import lacks_evidence, with_evidence_of_timeline
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
 from confman_tui.storage.migrations.events import UpgradedEventLines
-from confman_tui.storage.runs.early_elections import EarlyElections
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.migrations.from_events.completion import Completion
+from confman_tui.storage.migrations.from_events.timeline import with_stall_and_stuck_nodes
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.storage.runs.saved_health import HealthAwareDecoder
 
@@ -42,10 +41,10 @@ class OpenedRun:
     drill: DrillResult | None = None
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
-    early_elections: EarlyElections = field(init=False, compare=False, repr=False)
+    completion: Completion = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
-        self.early_elections = EarlyElections(self.stored.folder)
+        self.completion = Completion(self.stored.folder)
 
     def read_or_default[T](self, reader: Callable[[], T], default: T) -> T:
         """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
@@ -57,20 +56,24 @@ class OpenedRun:
 
     def read_results(self) -> None:
         """Set ``result``, ``drill`` and ``series``, as far as the run has them and they can be read."""
-        if (result := self.read_or_default(self.stored.result, None)) is not None:
-            self.result = self._with_evidence(self.early_elections.in_result(result))
-        if (drill := self.read_or_default(self.stored.drill, None)) is not None:
-            self.drill = self.early_elections.in_drill(drill)
-        if (series := self.read_or_default(self.stored.series, None)) is not None:
-            self.series = self.early_elections.in_series(series)
+        if (result := self.read_or_default(self.read_result, None)) is not None:
+            # Damaged events are reported when they are shown.
+            self.result = with_stall_and_stuck_nodes(result, OpenedRun(self.stored).run_timeline)
+        self.drill = self.read_or_default(self.read_drill, None)
+        self.series = self.read_or_default(self.read_series, None)
 
-    def _with_evidence(self, result: ScenarioResult) -> ScenarioResult:
-        """Complete a result of 0.11.0 or earlier from its events. `run_timeline` reports it if those are damaged."""
-        if not lacks_evidence(result):
-            return result
-        findings = (with_unproven_recoveries(finding, result.returns) for finding in result.findings)
-        result = replace(result, findings=tuple(findings))
-        return with_evidence_of_timeline(result, OpenedRun(self.stored).run_timeline())
+    def read_result(self) -> ScenarioResult | None:
+        """Like `StoredRun.result`, but with what only the run's events tell. The next two methods do the same."""
+        result = self.stored.result()
+        return result and self.completion.in_result(result)
+
+    def read_drill(self) -> DrillResult | None:
+        drill = self.stored.drill()
+        return drill and self.completion.in_drill(drill)
+
+    def read_series(self) -> RunSeries | None:
+        series = self.stored.series()
+        return series and self.completion.in_series(series)
 
     def per_second_timeline(self) -> Timeline:
         """Read the per-second metrics; empty if there are none. A series of runs has them only in its single runs."""
@@ -101,8 +104,8 @@ class OpenedRun:
             events.waits.add(event.sample)
             if len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
                 events.sliced_seconds.append(event.sample)
-        events.windows = deque(map(self.early_elections.with_parts, events.windows), events.windows.maxlen)
-        events.elections = [self.early_elections.with_events(election) for election in events.elections]
+        events.windows = deque(map(self.completion.with_parts, events.windows), events.windows.maxlen)
+        events.elections = [self.completion.with_events(election) for election in events.elections]
         for election in events.elections:
             events.watched.relabel(election)
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):

@@ -8,11 +8,12 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.paths import MANIFEST_NAME
 from confman_tui.results.manifest import SCHEMA_VERSION, Manifest, fix_legacy_drill_reason
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.storage.files.output_folder import ResultsError
 
-FILE_NAME = "run.json"
+FILE_NAME = MANIFEST_NAME
 
 
 def write_manifest(folder: Path, manifest: Manifest) -> None:

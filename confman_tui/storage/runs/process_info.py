@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
 
 from confman_tui.results.manifest import Machine
-from confman_tui.storage.files.environment import machine, software_versions
+from confman_tui.storage.files.environment import machine, machine_of, software_versions, without_python_and_platform
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,19 +30,4 @@ def collect_environment() -> RunEnvironment:
         pid=os.getpid(),
         started=started_at(os.getpid()),
         identity=identity_of(os.getpid()),
-    )
-
-
-def without_python_and_platform(versions: Mapping[str, str]) -> dict[str, str]:
-    return {name: version for name, version in versions.items() if name not in ("python", "platform")}
-
-
-def machine_of(machine_json: Mapping[str, Any], versions: Mapping[str, str]) -> Machine:
-    """Build a manifest's `Machine` from the machine details and versions in the form of a result's JSON file."""
-    return Machine(
-        cores=machine_json["cpu_usable"] or machine_json["cpu_count"],
-        model=machine_json["cpu_model"],
-        memory_bytes=machine_json["memory_bytes"],
-        kernel=f"{machine_json['system']} {machine_json['kernel']}",
-        python=versions["python"],
     )

@@ -25,7 +25,7 @@ from confman_tui.results.verdict import (
 )
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import Timeline
-from confman_tui.storage.runs.early_elections import EarlyElections
+from confman_tui.storage.migrations.from_events.timeline import with_outages_and_node_names
 from confman_tui.storage.runs.loader import OpenedRun, open_run
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 
@@ -84,9 +84,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
 def run_data_of(opened: OpenedRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     """Read the rest of an opened run, as `load_run_data` does.
 
-    A run is shown as far as it can be read: a damaged file gives a default, and a line in ``problems``. What an earlier
-    version did not save in the result is taken from the run's events. That applies to the nodes' names, and to the
-    outages if the summary has no ``outages`` at all; an empty list there means that the run had none.
+    A run is shown as far as it can be read: a damaged file gives a default, and a line in ``problems``.
 
     A watch has no load, and so no per-second rows, but its events are read nevertheless. They end with the last thing
     that happened, so its timeline is extended to the end of the watch.
@@ -95,16 +93,9 @@ def run_data_of(opened: OpenedRun, earlier: Sequence[StoredRun] = ()) -> RunData
     manifest = run.manifest
     result, timeline = opened.result, opened.per_second_timeline()
     events = opened.run_timeline() if timeline.rows or manifest.kind is RunKind.WATCH else RunTimeline()
-    if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
-        began = result.outcome.first_request_at(result.warmup_s)
-        result = replace(result, outages=events.outages(began, result.outcome.ended))
-    if result is not None and not result.node_names:
-        result = replace(result, node_names=events.node_names.by_url)
-    repeats = [
-        EarlyElections(other.folder).in_result(repeat)
-        for other in earlier
-        if (repeat := opened.read_or_default(other.result, None)) is not None
-    ]
+    if result is not None:
+        result = with_outages_and_node_names(result, manifest, events)
+    repeats = filter(None, (opened.read_or_default(OpenedRun(other).read_result, None) for other in earlier))
     environment = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
     if manifest.kind is RunKind.WATCH and manifest.ended:
         events.extend_to(manifest.ended)

@@ -6,7 +6,6 @@ import contextlib
 import shutil
 import threading
 from collections.abc import Callable
-from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -18,13 +17,7 @@ from confman_tui.results.manifest import Manifest
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 
-EVENT_LOG_NAME = "events.ndjson.gz"
 _MAX_ID_SUFFIX = 10_000
-
-
-def id_for(started: float, scenario: str, tier: str = "") -> str:
-    """Return the preferred run ID, such as ``2026-11-24T13.30.09-write-10u-small``, in local time."""
-    return "-".join(filter(None, (f"{datetime.fromtimestamp(started):%Y-%m-%dT%H.%M.%S}", scenario, tier)))
 
 
 class RunFolder:

@@ -6,7 +6,6 @@ import contextlib
 import os
 import shutil
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -24,14 +23,13 @@ from confman_tui.results.run_kind import RunKind
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.suites import SUITE, Suite, suites_among
 from confman_tui.results.verdict import State
-from confman_tui.storage.files.drill_files import read_drill
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
-from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series
-from confman_tui.storage.files.summary import read_summary
+from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import read_timeline
-from confman_tui.storage.runs.early_results import migrate_early_results
+from confman_tui.storage.migrations.loose_results import copy_loose_results
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
+from confman_tui.storage.runs.result_files import read_drill, read_series, read_summary
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
 LATEST = "latest"
@@ -76,11 +74,7 @@ class StoredRun(msgspec.Struct, frozen=True):
     def result(self) -> ScenarioResult | None:
         """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
         path = self.path_or_none("summary.json")
-        if path is None:
-            return None
-        result, _ = read_summary(path)
-        # up to 0.9.0, only the manifest tells
-        return replace(result, is_trial=True) if self.manifest.metrics.state == State.OVER_LIMIT else result
+        return None if path is None else read_summary(path, self.manifest)[0]
 
     def measured_seconds(self) -> list[SecondsBucket]:
         """Read the timeline, without the warm-up; empty if it is missing or damaged."""
@@ -203,7 +197,7 @@ class RunStore(msgspec.Struct):
         if not self.output_dir.is_dir():
             what = "is a file; it must be a folder" if self.output_dir.exists() else "is not there"
             raise ResultsError(f"--output-dir: {self.output_dir} {what}")
-        problems = list(migrate_early_results(self.output_dir))
+        problems = list(copy_loose_results(self.output_dir))
         manifests, damaged = _manifests_in(self.folder, problems)
         originals = {one.copy_identity: one.id for one in without_copies(manifests)}
         copies = [one.id for one in manifests if originals[one.copy_identity] != one.id]

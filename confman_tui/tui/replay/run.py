@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.run_kind import RunKind
-from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import ResolvedSettings, Settings
 from confman_tui.storage.runs.run_store import RunStore, StoredRun

@@ -20,9 +20,10 @@ from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.scenario_json import scenario_document
-from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.runs.manifest_file import write_manifest
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support import compared_runs, result_samples
 from tests.support.pages import in_pipe, unwrapped
 from tests.support.result_samples import as_repeats

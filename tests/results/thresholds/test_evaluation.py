@@ -29,7 +29,8 @@ from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
-from confman_tui.storage.files.series_files import read_series, save_series
+from confman_tui.storage.files.series_files import save_series
+from confman_tui.storage.runs.result_files import read_series
 from confman_tui.wording.verdicts import reason_text
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped

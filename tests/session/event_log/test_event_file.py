@@ -10,13 +10,14 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.run_kind import RunKind
 from confman_tui.session.event_log import event_file
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
+from confman_tui.session.event_log.recording import Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.storage.files import event_lines

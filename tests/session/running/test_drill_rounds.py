@@ -18,7 +18,8 @@ from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.drill_files import read_drill, save_drill
+from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.runs.result_files import read_drill
 from confman_tui.wording.verdicts import drill_sentence
 from tests.support.operations import register_read
 from tests.support.result_samples import drill_of

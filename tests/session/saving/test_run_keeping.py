@@ -10,10 +10,10 @@ from hdrh.log import HistogramLogReader
 
 from confman_tui.cli import make_local_cluster
 from confman_tui.core.errors import EXIT_SAVE_FAILED
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.load.engine import EngineClosedError
 from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
 from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes

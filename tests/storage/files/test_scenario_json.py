@@ -28,7 +28,8 @@ from confman_tui.results.model import (
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
-from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.storage.files.summary import save_result
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support import result_samples
 
 _KEYS = {

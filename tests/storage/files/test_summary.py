@@ -13,7 +13,8 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
-from confman_tui.storage.files.summary import json_document, read_summary, save_result
+from confman_tui.storage.files.summary import json_document, save_result
+from confman_tui.storage.runs.result_files import read_summary
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 

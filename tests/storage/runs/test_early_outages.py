@@ -4,15 +4,15 @@ import gzip
 import json
 
 import pytest
+from confman_tui.storage.runs.early_elections import EarlyElections
 
 from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.timeline.cluster_events import ClusterChanged, WindowClosed, WritesAcknowledged
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.replay import RecordedEvents
-from confman_tui.storage.runs.early_elections import EarlyElections
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from tests.support import result_samples
 
 NODE = "http://a:1"

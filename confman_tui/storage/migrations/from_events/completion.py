@@ -15,6 +15,7 @@ import msgspec
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.core.paths import EVENT_LOG_NAME, MANIFEST_NAME
 from confman_tui.elections.diagnosis.causes import of_fault
 from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.election import Election
@@ -32,12 +33,11 @@ from confman_tui.results.timeline.cluster_events import FaultCaused
 from confman_tui.results.timeline.observed_events import ClusterChanged, TimeNotObserved, WritesAcknowledged
 from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
 from confman_tui.storage.files.event_lines import LineDecoder
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.events import UpgradedEventLines
-from confman_tui.storage.runs.early_outages import EarlyOutages, lacks_parts
-from confman_tui.storage.runs.manifest_file import read_manifest
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.migrations.from_events.outage_parts import OutageParts, lacks_parts
 
 
 class _SavedScrape(msgspec.Struct, frozen=True):
@@ -50,7 +50,7 @@ class _SavedCpuUse(msgspec.Struct, frozen=True):
 
 class _Recorded(msgspec.Struct, frozen=True):
     elections: ElectionSources
-    outages: EarlyOutages
+    outages: OutageParts
     cpu: list[GeneratorSample]
 
 
@@ -66,7 +66,7 @@ def _with_bottlenecks(series: RunSeries) -> RunSeries:
     return replace(series, capacity=replace(series.capacity, trials=tuple(trials)))
 
 
-class EarlyElections:
+class Completion:
     """Reads a run's folder when the first election or outage needs it. An unreadable file only means fewer events."""
 
     def __init__(self, folder: Path) -> None:
@@ -130,20 +130,20 @@ class EarlyElections:
 
     def _in_step(self, result: ScenarioResult) -> ScenarioResult:
         """Use the step's own folder, which is beside that of its series."""
-        return EarlyElections(self._folder.parent / Path(result.run_id).name).in_result(result)
+        return Completion(self._folder.parent / Path(result.run_id).name).in_result(result)
 
     @cached_property
     def _cluster(self) -> ClusterInfo:
         try:
-            return read_manifest(self._folder).cluster
-        except ResultsError:
+            return from_json(read_json(self._folder / MANIFEST_NAME, "run")["cluster"], ClusterInfo)
+        except (ResultsError, *INVALID_DOCUMENT_ERRORS):
             return ClusterInfo(system="")
 
     @cached_property
     def _recorded(self) -> _Recorded:
         """The log lines among the recorded events are not used: they have gaps, in which a win could be missing."""
         sources = ElectionSources(self._cluster.system, timeout_ms=self._cluster.election_timeout_ms)
-        outages = EarlyOutages()
+        outages = OutageParts()
         cpu = []
         nodes: dict[str, None] = {}
         decoder = LineDecoder(

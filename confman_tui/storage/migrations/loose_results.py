@@ -1,8 +1,7 @@
-"""Migrates results of version 0.1.0, which saved only the latest run of each scenario, into run folders.
+"""Copies the results of 0.1.0 that have no run folder into one, since the next run of a scenario overwrites them.
 
-0.1.0 wrote a result's files directly into the output folder, all with names that begin alike, such as
-``small-write-10u_summary.json``. Today each run has a folder under ``runs/``, with a `Manifest` that describes it. So
-we derive a manifest from the result's JSON, and copy the files into a new folder.
+They lie directly in the output folder, in files whose names begin alike, such as ``small-write-10u_summary.json``. We
+derive a `Manifest` from the result's JSON, and copy the files into a new folder under ``runs/``.
 """
 
 from __future__ import annotations
@@ -17,6 +16,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER, id_for
 from confman_tui.results.formatting import iso
 from confman_tui.results.manifest import (
     ClusterInfo,
@@ -30,30 +30,30 @@ from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, Se
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.settings.scenarios import DRILL_NAME
-from confman_tui.storage.files.drill_files import read_drill
+from confman_tui.storage.files.drill_files import drill_from
 from confman_tui.storage.files.election_files import election_document
-from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json, write_json
+from confman_tui.storage.files.environment import machine_of, without_python_and_platform
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json, to_json, write_json
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
-from confman_tui.storage.files.series_files import read_series
-from confman_tui.storage.files.summary import read_summary
-from confman_tui.storage.runs.manifest_file import write_manifest
-from confman_tui.storage.runs.process_info import machine_of, without_python_and_platform
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER, id_for
+from confman_tui.storage.files.scenario_json import result_from
+from confman_tui.storage.files.series_files import series_from
+from confman_tui.storage.migrations.results import upgraded_drill, upgraded_series, upgraded_summary
 
 _SERIES_FILE_SUFFIXES = ("_users.json", "_payload.json", "-sweep.json")
-_RUN_ID_FIELD = "run_id"
-"""The JSON field that names a result's run folder. Results without it have not been migrated yet."""
+_RUN_ID_FIELD = b'"run_id"'
+"""The JSON field that names a result's run folder."""
+_FORMAT = 1
 
 
-def migrate_early_results(output_dir: Path) -> Iterator[str]:
-    """Copy each 0.1.0 result into ``runs/``, yielding a sentence per failure. The original file stays and gets the
-    run's ID, so that it is not migrated again, even if the user deletes the run."""
+def copy_loose_results(output_dir: Path) -> Iterator[str]:
+    """Copy each such result into ``runs/``, yielding a sentence per failure. The original files stay as they are. A
+    hidden file beside the copy says that it was made, so that a run which the user has removed does not come back."""
     for path in sorted(output_dir.glob("[!.]*.json")):
         if not path.name.endswith(("_summary.json", *_SERIES_FILE_SUFFIXES)):
             continue
         try:
-            if f'"{_RUN_ID_FIELD}"'.encode() not in path.read_bytes():
-                _migrate_file(path)
+            if _RUN_ID_FIELD not in path.read_bytes():
+                _copy_result(path)
         except OSError as error:
             yield f"{path} is not among the runs: {os_error_text(error)}"
         except ResultsError as error:
@@ -62,29 +62,32 @@ def migrate_early_results(output_dir: Path) -> Iterator[str]:
             yield f"{path} is not among the runs: it contains invalid values"
 
 
-def _migrate_file(path: Path) -> None:
+def _copy_result(path: Path) -> None:
     document = read_json(path, "result")
     result = None
     if path.name.endswith(_SERIES_FILE_SUFFIXES):
-        series = read_series(path)
+        series = series_from(upgraded_series(document))
         manifest = _series_manifest(series)
         stem = path.name.removesuffix(".json").removesuffix(f"_{series.kind}")
     else:
-        result, _ = read_summary(path)
+        result = result_from(upgraded_summary(document))
         manifest = _run_manifest(result)
         stem = f"{result.tier}-{result.name}"
-    manifest = msgspec.structs.replace(manifest, **_environment_fields(document))
+    manifest = msgspec.structs.replace(manifest, schema_version=_FORMAT, **_environment_fields(document))
 
     folder = path.parent / RUNS_FOLDER / manifest.id
+    mark = folder.with_name(f".{folder.name}.copied")
+    if mark.exists():
+        return
     if not folder.exists():
         with _new_folder(folder) as partial:
             for file in path.parent.glob(f"{glob.escape(stem)}[-_.]*"):
                 shutil.copy2(file, partial)
             if result is not None and manifest.kind is RunKind.DRILL:
-                drill = _migrate_drill(partial / f"{stem}.json", result)
+                drill = _complete_drill(partial / f"{stem}.json", result)
                 manifest = msgspec.structs.replace(manifest, metrics=with_verdict_of(manifest.metrics, drill))
-            write_manifest(partial, manifest)
-    write_json(path, {**document, _RUN_ID_FIELD: folder.name})
+            write_json(partial / MANIFEST_NAME, to_json(manifest))
+    mark.touch()
 
 
 @contextmanager
@@ -145,8 +148,8 @@ def _series_manifest(series: RunSeries) -> Manifest:
     )
 
 
-def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillResult:
-    """Add to a drill's file what `read_drill` needs, and read it. Each round's election is in the load's result."""
+def _complete_drill(path: Path, load_result: ScenarioResult) -> DrillResult:
+    """Add to the copy of a drill's file what its rounds lack, and read it. Their elections are in the load's result."""
     document = read_json(path, "drill")
     after_faults = [election for election in load_result.elections if election.fault is not None]
     for row in document["rounds"]:
@@ -159,7 +162,7 @@ def _migrate_drill(path: Path, load_result: ScenarioResult) -> DrillResult:
     code = document["exit_code"]
     document["reasons"] = [{"exit_code": code, "text": document["verdict"]}] if code else []
     write_json(path, document)
-    return read_drill(path)
+    return drill_from(upgraded_drill(document), None)
 
 
 def _environment_fields(document: dict[str, Any]) -> dict[str, Any]:

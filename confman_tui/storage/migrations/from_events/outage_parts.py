@@ -17,7 +17,7 @@ def lacks_parts(downtime: Outage | WriteWindow) -> bool:
     return downtime.reason is not None and not downtime.parts
 
 
-class EarlyOutages:
+class OutageParts:
     """Failed writes were not saved as events, but each report of a downtime in progress has its reason so far."""
 
     def __init__(self) -> None:
