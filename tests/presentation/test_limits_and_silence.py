@@ -14,10 +14,10 @@ from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.printing.status import status_text
 from confman_tui.results.timeline.cluster_events import HealthChanged
 from confman_tui.results.timeline.incident_text import election_cause_text, outage_text
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.storage.runs.early_health import EarlyFinding, with_timeouts_marked
 from tests.support import result_samples
+from tests.support.result_samples import outages_from_elections
 
 
 @pytest.mark.parametrize(

@@ -96,7 +96,9 @@ GENERATED = {
     ),
     **{f"check {status}": with_finding(status) for status in FindingStatus},
     **{
-        f"reason {word} {code}": replace(GOOD, troubles=(ExitReason(code, f"something was {label_of(word)}", word),))
+        f"reason {word} {code}": replace(
+            GOOD, findings=(Finding.of_reason(code, word, f"something was {label_of(word)}"),)
+        )
         for word, code in zip([one for one in Reason if one] * 2, [*errors.EXIT_CODES] * 2, strict=False)
     },
     "drill": drill(True, True, True),
@@ -225,7 +227,7 @@ def test_what_the_releases_saved_begins_with_one_line_and_keeps_the_order(stored
 @pytest.mark.parametrize("code", [0, EXIT_DATA_LOSS, EXIT_INCONCLUSIVE])
 def test_every_reason_of_every_verdict_fits_the_first_line_of_a_suite(code):
     for reason in filter(None, Reason):
-        run = replace(GOOD, troubles=(ExitReason(code, "something happened", reason),))
+        run = replace(GOOD, findings=(Finding.of_reason(code, reason, "something happened"),))
         page = scenarios_page([replace(run, name=f"write-stress-{users}u") for users in (1, 10, 100)])
         fitted = first_line(page.head)
         assert fitted.below == ""

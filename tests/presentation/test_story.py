@@ -25,11 +25,10 @@ from confman_tui.results.model import Trend
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNotChecked
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
-from tests.support.result_samples import NODES, START, election, outcome, result
+from tests.support.result_samples import NODES, START, election, outages_from_elections, outcome, result
 
 KILL = RunFault(FaultKind.KILL, NODES[0], 5.0, "drill")
 BOUND = GeneratorBound(5, "the load thread used 99 % of a core", "--workers 1 or more, or fewer users")

@@ -10,7 +10,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
-from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults.statements import DownAgain
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.statement import Quote
@@ -27,7 +27,7 @@ from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_o
 from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.model import Change, DrillResult, DrillRound, ThresholdOutcome, ThresholdState, Unit
-from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
 from confman_tui.wording.finding_text import statement_text
@@ -93,7 +93,7 @@ def test_the_overview_fits_and_keeps_every_tile(width):
         ({"thresholds": (SLOW,)}, "p99<50ms"),
         ({"outcome": outcome(stopped_early=True), "note": "stopped early"}, "stopped early, after"),
         ({"outcome": outcome(invalid="a worker left")}, "a worker left"),
-        ({"troubles": (ExitReason(EXIT_SAVE_FAILED, "the disk is full"),)}, "the disk is full"),
+        ({"findings": (unsaved_file_finding("the disk is full"),)}, "the disk is full"),
         ({"generator_bound": GeneratorBound(5, "it used 97 % of a core", "--workers 2")}, "try --workers 2"),
         ({"verification": replace(result().verification, lost=3)}, "3 acknowledged writes lost"),
         ({"verification": None}, "writes not verified"),

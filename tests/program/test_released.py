@@ -47,6 +47,7 @@ def test_results_of_a_version_without_folders_of_runs(tmp_path, said):
     for run in listed["runs"]:
         assert "passed" in said("runs", "show", run["id"], *where)
         assert "passed" in said("report", run["id"], "--format", "markdown", *where)
+    assert all(file.read_bytes() == (folder / file.name).read_bytes() for file in (STORED / "results-1").iterdir())
     said("runs", "rm", "write", "--yes", *where)
     assert "write-10u" not in said("runs", *where), "it does not come back"
     assert "write-10u" in said("--results-only", *where), "the files stay where scripts look for them"

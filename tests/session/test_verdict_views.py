@@ -7,13 +7,13 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.core.errors import EXIT_CODES, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields
 from confman_tui.results.model import DrillResult, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
-from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import save_drill
@@ -27,7 +27,7 @@ GOOD = result_samples.result(verification=KEPT)
 BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
 BROKEN = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=True)
-UNWRITTEN = ExitReason(EXIT_SAVE_FAILED, "the disk is full", "files not written")
+UNWRITTEN = unsaved_file_finding("the disk is full")
 ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "passed": (0, GOOD),
     "passed with warnings: load generator at its limit": (0, replace(GOOD, generator_bound=BOUND)),
@@ -41,7 +41,7 @@ ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "inconclusive: writes not checked": (11, replace(GOOD, verification=Verification(acknowledged=9, unread=9))),
     "failed: files not written": (
         12,
-        replace(GOOD, troubles=(UNWRITTEN,)),
+        replace(GOOD, findings=(UNWRITTEN,)),
     ),
     "inconclusive: interrupted": (130, replace(GOOD, findings=(INTERRUPTION,))),
 }

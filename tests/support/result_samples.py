@@ -17,10 +17,10 @@ from confman_tui.measurement.outcome import NodeOutcome, OpeningSeconds, RunOutc
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import DrillResult, NodeMetrics, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.statistics import repeats
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.running.drill_rules import DrillPlan, drill_findings
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.migrations.to_0_2 import outage_during
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
 CLUSTER: dict[str, Any] = {"nodes": list(NODES), "leader": NODES[1], "term": 7}
@@ -152,6 +152,10 @@ def read_by_node() -> RunOutcome:
     )
     counts = {"requests": 1240, "failures": 10, "failures_by_cause": {Cause.REFUSED: 10}, "reads_ok": 1190}
     return outcome(by_node=by_node, per_node={held.node: held.requests for held in by_node}, writes_ok=40, **counts)
+
+
+def outages_from_elections(elections):
+    return tuple(filter(None, map(outage_during, elections)))
 
 
 def result(name: str = "write-10u", tier: str = "small", **changes: Any) -> ScenarioResult:

@@ -23,7 +23,6 @@ from confman_tui.results.manifest import (
 )
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.run_kind import RunKind
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
 from confman_tui.session.monitors.health_monitor import HealthMonitor
@@ -36,6 +35,7 @@ from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from tests.support import result_samples, screen_story
 from tests.support.health import view_of
+from tests.support.result_samples import outages_from_elections
 
 START = screen_story.START
 

@@ -14,7 +14,6 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
     DrillResult,
     FactObserved,
@@ -36,6 +35,7 @@ from confman_tui.tui.run_app import print_summary, run_and_report
 from confman_tui.tui.text import fit_line
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
+from tests.support.result_samples import outages_from_elections
 from tests.support.screen import TestClock, make_app, open_screen
 from tests.support.waiting import until
 

@@ -6,7 +6,6 @@ import pytest
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import CATALOGUE, by_name, default_scenarios
@@ -17,6 +16,7 @@ from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.widgets.verdict_line import batch_parts
 from confman_tui.workloads.compatibility import unsupported_scenarios
 from tests.support import screen_story
+from tests.support.result_samples import outages_from_elections
 from tests.support.screen import open_screen
 
 START = screen_story.START

@@ -10,7 +10,6 @@ from textual.content import Content
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.headline import headline_of
-from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session import events
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.charts.cells import text_cells, with_whole_wide_glyphs
@@ -26,6 +25,7 @@ from confman_tui.tui.text import fit_line, wrap
 from confman_tui.tui.verdict import verdict_parts
 from confman_tui.tui.widgets import scenario_table
 from tests.support import screen_story as story
+from tests.support.result_samples import outages_from_elections
 from tests.support.screen import open_screen
 
 START = story.START

@@ -8,15 +8,15 @@ from typing import Final
 import msgspec
 
 from confman_tui.storage.files.event_lines import EventLines, RawEventLine
-from confman_tui.storage.migrations import to_0_7, to_0_13
+from confman_tui.storage.migrations import to_0_7, to_0_10, to_0_13
 from confman_tui.storage.migrations.chain import Document, Steps, release_of, steps_after
 from confman_tui.storage.migrations.results_in_events import EVENTS_WITH_RESULTS
 
-_STEPS_FOR_RESULTS: Final = {(0, 7): to_0_7.upgrade_results_in_event, (0, 13): to_0_13.upgrade_results_in_event}
+_STEPS_FOR_RESULTS: Final = {(0, 10): to_0_10.upgrade_results_in_event, (0, 13): to_0_13.upgrade_results_in_event}
 EVENT_STEPS: Final[Mapping[str, Steps[[Document]]]] = {
     **dict.fromkeys(EVENTS_WITH_RESULTS, _STEPS_FOR_RESULTS),
-    "DrillEnded": {(0, 7): to_0_7.upgrade_drill, (0, 13): to_0_13.upgrade_results_in_event},
-    "CheckEnded": {(0, 7): to_0_7.upgrade_check_event},
+    "DrillEnded": {(0, 7): to_0_7.upgrade_drill, **_STEPS_FOR_RESULTS},
+    "CheckEnded": {(0, 10): to_0_10.upgrade_check_event},
 }
 """By the name in an event's line, the steps for its fields."""
 

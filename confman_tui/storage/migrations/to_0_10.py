@@ -5,15 +5,19 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from confman_tui.cluster.injected_fault import SAME_ONSET_S
+from confman_tui.history.statement import Quote
 from confman_tui.results.formatting import from_iso, rounded
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ReadRole, SeriesKind, read_role_of
 from confman_tui.results.verdict import State
 from confman_tui.settings.faults.kinds import POWER_CUT, FaultKind
 from confman_tui.storage.migrations.chain import Document
+from confman_tui.storage.migrations.results_in_events import results_in
+from confman_tui.storage.migrations.saved_sentences import in_present_words
 
 
 def upgrade_result(result: Document) -> None:
+    _reword_findings(result)
     by_node = result.get("by_node", ())
     result.setdefault("reads_failed", sum(node["reads_failed"] for node in by_node))
     result.setdefault("writes_failed", sum(node["writes_failed"] for node in by_node))
@@ -36,12 +40,38 @@ def upgrade_series(series: Document) -> None:
 
 
 def upgrade_drill(drill: Document) -> None:
+    _reword_findings(drill)
     for row in drill["rounds"]:
         row.setdefault("own_downtime", _own_downtime_of(row, is_rolling_restart=bool(drill.get("rolling_restart"))))
         if "injected_fault" not in row:
             row["injected_fault"] = row["fault"] and _fault_of_round(row)
         if row["election"] is not None:
             _add_fault_of_election(row["election"], [row["injected_fault"]])
+
+
+def upgrade_results_in_event(event: Document) -> None:
+    """A drill's event has findings of its own, too."""
+    for result in (event, *results_in(event)):
+        _reword_findings(result)
+
+
+def upgrade_check_event(event: Document) -> None:
+    _reword_finding(event["finding"])
+
+
+def _reword_findings(result: Document) -> None:
+    for finding in result.get("findings", ()):
+        _reword_finding(finding)
+
+
+def _reword_finding(finding: Document) -> None:
+    """Give today's terms to a finding that was saved as a sentence: without statements, or as a quote."""
+    statements = finding.get("statements", ())
+    if not statements:
+        finding["summary"] = in_present_words(finding.get("summary", ""))
+    for statement in statements:
+        if statement["kind"] == Quote.kind:
+            statement["values"]["text"] = in_present_words(statement["values"]["text"])
 
 
 def _read_role_of(result: Document) -> ReadRole | None:

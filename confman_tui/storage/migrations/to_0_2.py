@@ -23,7 +23,7 @@ def upgrade_result(result: Document) -> None:
     result.setdefault("strict_reads", settings.get("check_reads") == "strict")
     _list_lost_writes(result)
     if "outages" not in result:
-        outages = filter(None, map(_outage_during, result["elections"]))
+        outages = filter(None, (outage_during(_election_from(saved)) for saved in result["elections"]))
         result["outages"] = [outage_document(outage, NO_NAMES) for outage in outages]
 
 
@@ -38,9 +38,12 @@ def _list_lost_writes(checked: Document) -> None:
         verification["broken"] = [{"key": key, "breach": Breach.LOST} for key in verification.get("lost_keys", ())]
 
 
-def _outage_during(saved: Document) -> Outage | None:
+def _election_from(saved: Document) -> Election:
+    return from_json(election_fields({**saved, "injected_fault": {"at": saved["origin"]}}), Election)
+
+
+def outage_during(election: Election) -> Outage | None:
     """Write downtime was measured only during elections."""
-    election = from_json(election_fields({**saved, "injected_fault": {"at": saved["origin"]}}), Election)
     downtime_s = election.without_writes_s
     if downtime_s is None:
         return None

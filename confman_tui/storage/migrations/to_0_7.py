@@ -1,4 +1,4 @@
-"""What 0.7.0 changed: findings became data, and what was only in a sentence got a field."""
+"""What 0.7.0 changed: what was only in a sentence got a field."""
 
 from __future__ import annotations
 
@@ -11,9 +11,7 @@ from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.formats import from_json
 from confman_tui.storage.migrations.chain import Document
-from confman_tui.storage.migrations.results_in_events import results_in
 from confman_tui.storage.migrations.saved_reasons import fix_reason_word
-from confman_tui.storage.migrations.saved_sentences import in_present_words
 
 _CAUSE_BY_BEGINNING = {beginning: cause for cause, beginning in SAVED_CAUSE_TEXT.items()}
 
@@ -21,7 +19,6 @@ _CAUSE_BY_BEGINNING = {beginning: cause for cause, beginning in SAVED_CAUSE_TEXT
 def upgrade_result(result: Document) -> None:
     result.setdefault("error_causes", _causes_of(result["error_texts"]))
     result.setdefault("caveat", _caveat_of(result))
-    _upgrade_findings(result)
 
 
 def _causes_of(error_texts: Document) -> dict[str, Cause]:
@@ -51,27 +48,7 @@ def _caveat_of(result: Document) -> str:
 
 
 def upgrade_drill(drill: Document) -> None:
-    """For the drill's file, and for its event."""
+    """Only the text of a reason is reliable. This is for the drill's file, and for its event."""
     for reason in drill.get("reasons", ()):
         fix_reason_word(reason)
         reason["text"] = reason["text"].removeprefix(f"{DRILL_NAME}: ")
-    _upgrade_findings(drill)
-
-
-def _upgrade_findings(result: Document) -> None:
-    for finding in result.get("findings", ()):
-        _upgrade_finding(finding)
-
-
-def upgrade_results_in_event(event: Document) -> None:
-    for result in results_in(event):
-        _upgrade_findings(result)
-
-
-def upgrade_check_event(event: Document) -> None:
-    _upgrade_finding(event["finding"])
-
-
-def _upgrade_finding(finding: Document) -> None:
-    """A finding has only its sentence, which gets today's terms."""
-    finding["summary"] = in_present_words(finding.get("summary", ""))

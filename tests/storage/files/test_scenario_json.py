@@ -9,7 +9,6 @@ from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.unobserved import Blindness, Unobserved
-from confman_tui.core.errors import ExitReason
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.measurement.generator_use import GAUGES, GeneratorUse, MeanAndMax
@@ -25,9 +24,10 @@ from confman_tui.results.model import (
     ThresholdState,
     Unit,
 )
+from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
-from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.scenario_json import result_from, saved_scenario_document
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.result_files import read_summary
 from tests.support import result_samples
@@ -192,7 +192,7 @@ def _with_everything():
         unobserved=(Unobserved(result_samples.START + 1, result_samples.START + 3.5, Blindness.UNREACHABLE),),
         strict=True,
         strict_reads=True,
-        troubles=(ExitReason(12, "a.csv can't be written: the disk is full", "files not written"),),
+        findings=(unsaved_file_finding("a.csv can't be written: the disk is full"),),
         returns=(result_samples.node_return(), result_samples.node_return(fault=None, away_s=None, caught_up_s=None)),
     )
 
@@ -216,21 +216,8 @@ def test_every_key_stays_and_every_value_comes_back(tmp_path):
     assert (early.returns, early.node_metrics) == ((), ()), "as early versions wrote it"
 
 
-def test_a_verdict_of_an_early_version_is_read_with_its_keys():
-    counts = dict.fromkeys(
-        ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked"), 1
-    )
-    document = scenario_document(result_samples.result(verification=None)) | {
-        "verification": {**counts, "seconds": 1.0, "lost_keys": ["n/a"], "note": "", "judged": True, "passed": False}
-    }
-    verification = result_from(document).verification
-    assert verification is not None
-    assert verification.broken == (BrokenKey("n/a", Breach.LOST),)
-    assert (verification.conclusive, verification.failed, verification.nodes) == (True, True, 0)
-
-
 def test_elections_of_a_version_that_determined_no_causes_are_read_and_counted_by_none():
-    document = scenario_document(result_samples.result())
+    document = saved_scenario_document(result_samples.result())
     assert document["election_causes"] is None
     for election in document["elections"]:
         del election["cause"], election["evidence"]

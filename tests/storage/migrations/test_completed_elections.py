@@ -11,7 +11,7 @@ from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured
 from confman_tui.storage.runs.run_store import RunStore
 
-ARCHIVE = Path(__file__).parents[1] / "data" / "confman-election-runs.tar.xz"
+ARCHIVE = Path(__file__).parents[2] / "data" / "confman-election-runs.tar.xz"
 THREE_WAITS = "Three waits for"
 EXPECTED = {
     "kill-whole": ["timed out first, but failed its pre-vote"] * 2,

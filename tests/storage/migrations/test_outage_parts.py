@@ -4,7 +4,6 @@ import gzip
 import json
 
 import pytest
-from confman_tui.storage.runs.early_elections import EarlyElections
 
 from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
@@ -13,6 +12,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.timeline.cluster_events import ClusterChanged, WindowClosed, WritesAcknowledged
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.replay import RecordedEvents
+from confman_tui.storage.migrations.from_events.completion import Completion
 from tests.support import result_samples
 
 NODE = "http://a:1"
@@ -38,7 +38,7 @@ def event_log(tmp_path):
 
 
 def test_the_result_has_the_parts_and_keeps_its_reason(event_log):
-    (outage,) = EarlyElections(event_log.parent).in_result(RESULT).outages
+    (outage,) = Completion(event_log.parent).in_result(RESULT).outages
     assert (outage.parts, outage.reason) == (PARTS, NO_LEADER)
 
 
@@ -49,5 +49,5 @@ def test_the_replay_has_the_same_parts(event_log):
 
 
 def test_without_events_no_parts_are_claimed(tmp_path):
-    (outage,) = EarlyElections(tmp_path).in_result(RESULT).outages
+    (outage,) = Completion(tmp_path).in_result(RESULT).outages
     assert outage.parts == ()
