@@ -11,21 +11,20 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.core.errors import ExitReason
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
-from confman_tui.results.model import DrillResult, DrillRound
+from confman_tui.results.model import DrillRound
 from confman_tui.results.verdict import label_of
 from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, save_drill
-from confman_tui.storage.files.formats import from_json, to_json
-from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.runs.manifest_file import manifest_from
 from confman_tui.storage.runs.result_files import read_drill
 from tests.support import result_samples as samples
 from tests.support.pages import headline, in_pipe
+from tests.support.result_samples import printed_result
 
 durations = st.integers(100, 30_000).map(lambda ms: ms / 1000)
 verifications = st.builds(Verification, acknowledged=st.just(881), checked=st.just(881), lost=st.integers(0, 2))
@@ -73,7 +72,7 @@ def test_a_scenario(held, verification, reads_verdict, strict):
     line, text = headline(result), " ".join(in_pipe(result).split())
     document = json.loads(json.dumps(scenario_document(result)))
     assert_same_verdict(line, text, document)
-    assert headline(result_from(document)) == line
+    assert headline(printed_result(document)) == line
     causes_by_label = {"killed by the drill": "injected", "cause unknown": "unknown", "leader lost": "node gone"}
     named = Counter()
     for total, causes in re.findall(r"(\d+) elections? \((.*?)\)", line):
@@ -121,10 +120,6 @@ def test_a_drill(tmp_path_factory, drawn):
 
 
 def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
-    unchecked = ExitReason(1, "drill: no round could be judged", "no request succeeded")
-    gone = ExitReason(4, "drill: http://a:1 did not come back: refused for 30 s", "unavailable too long")
-    drill = from_json(to_json(DrillResult((), None, "", (unchecked, gone))), DrillResult)
-    assert [reason.word for reason in drill.reasons] == ["no round checked", "node did not come back"]
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
     assert manifest.metrics.reasons == ("no round checked", "generator-bound")

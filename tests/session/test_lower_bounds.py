@@ -6,7 +6,7 @@ from confman_tui.presentation.building.tiles import impact_tiles
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.scenario_json import result_from
+from tests.support.result_samples import printed_result
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.session import run_command
@@ -46,7 +46,7 @@ async def test_downtime_that_has_not_ended_can_fail_an_upper_limit_but_not_pass_
     assert (states(ended), ended.exit_code) == ([*expected, "held"], exit_code)
     (document,) = ended.document["scenarios"]
     assert document["lower_bounds"] == ["client_stall_s", "longest_without_writes_s"]
-    saved = result_from(document)
+    saved = printed_result(document)
     assert verdict_of(saved).exit_code == exit_code
     assert [tile.value[0] for tile in impact_tiles([saved])[:2]] == ["≥", "≥"]
 
@@ -165,7 +165,7 @@ async def test_a_run_that_only_reads_needs_a_probe_for_downtime(flags, refused_u
     ended = await run_on(constant(0.02), line, all_fail(0.5, refused_until_s, otherwise=0.02))
     assert (states(ended), ended.exit_code) == (expected, exit_code)
     (document,) = ended.document["scenarios"]
-    assert verdict_of(result_from(document)).exit_code == exit_code
+    assert verdict_of(printed_result(document)).exit_code == exit_code
     assert ("--probe" in document["thresholds"][0]["why"]) == (exit_code == 11)
 
 

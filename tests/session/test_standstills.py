@@ -7,7 +7,7 @@ import pytest
 from confman_tui.core.errors import Reason
 from confman_tui.results.capacity import TrialOutcome
 from confman_tui.results.verdict import verdict_of
-from confman_tui.storage.files.scenario_json import result_from
+from tests.support.result_samples import printed_result
 from tests.support.simulation.session import run_command
 from tests.support.timed_cluster import TimedCluster, all_fail, constant, queue
 
@@ -50,7 +50,7 @@ async def test_limits_that_only_the_standstill_breaks_are_inconclusive_and_abort
         Reason.THRESHOLD_INCONCLUSIVE,
         Reason.NOT_OBSERVED,
     }
-    (standstill,) = result_from(ended.document["scenarios"][0]).load_standstills
+    (standstill,) = printed_result(ended.document["scenarios"][0]).load_standstills
     assert standstill.seconds == pytest.approx(6, abs=0.1)
     assert len(result.unobserved_writes_s) == 1
 

@@ -11,8 +11,8 @@ from confman_tui.settings import from_fields, resolve
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS, SAVED_PARAMETERS, NextRuns, UsedParameters
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import ReadRouting, Routing
-from confman_tui.storage.files.scenario_json import result_from, scenario_document
-from tests.support.result_samples import result
+from confman_tui.storage.files.scenario_json import scenario_document
+from tests.support.result_samples import printed_result, result
 
 
 def test_a_run_without_settings_has_the_flags_defaults():
@@ -32,7 +32,7 @@ def test_a_results_parameters_are_saved_ones_and_survive_its_json():
     ).used_parameters()
     assert used.keys() <= SAVED_PARAMETERS.keys()
     document = scenario_document(result(**used))
-    assert {name: document[name] for name in used} == result_from(document).used_parameters() == used
+    assert {name: document[name] for name in used} == printed_result(document).used_parameters() == used
 
 
 @pytest.mark.parametrize(

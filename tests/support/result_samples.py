@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from copy import deepcopy
 from dataclasses import replace
 from typing import Any
 
@@ -20,6 +21,8 @@ from confman_tui.results.statistics import repeats
 from confman_tui.session.running.drill_rules import DrillPlan, drill_findings
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.files.scenario_json import result_from
+from confman_tui.storage.migrations.results import upgraded_summary
 from confman_tui.storage.migrations.to_0_2 import outage_during
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
@@ -152,6 +155,11 @@ def read_by_node() -> RunOutcome:
     )
     counts = {"requests": 1240, "failures": 10, "failures_by_cause": {Cause.REFUSED: 10}, "reads_ok": 1190}
     return outcome(by_node=by_node, per_node={held.node: held.requests for held in by_node}, writes_ok=40, **counts)
+
+
+def printed_result(document):
+    """Read a scenario as ``--json`` prints it, which is all that files had before 0.10.0."""
+    return result_from(upgraded_summary({**deepcopy(document), "version": "0.9.0"}))
 
 
 def outages_from_elections(elections):

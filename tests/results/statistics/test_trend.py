@@ -8,10 +8,10 @@ import pytest
 from confman_tui.results.model import Trend
 from confman_tui.results.statistics.trend import TrendDetector, not_steady_text
 from confman_tui.results.verdict import verdict_of
-from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.wording.verdicts import reason_text
 from tests.support import result_samples
-from tests.support.result_samples import as_repeats
+from tests.support.result_samples import as_repeats, printed_result
 
 
 def second(ok, length=1.0, **changes):
@@ -80,7 +80,7 @@ def test_scatter_of_15_per_cent_is_hardly_ever_a_trend():
 
 def test_the_verdict_warns_also_after_saving_and_after_a_steady_repeat():
     climbing = replace(result_samples.run(1394), trend=Trend(259, 2300))
-    for result in (result_from(scenario_document(climbing)), as_repeats(climbing, result_samples.run(2300))):
+    for result in (printed_result(scenario_document(climbing)), as_repeats(climbing, result_samples.run(2300))):
         verdict = verdict_of(result)
         assert (str(verdict), verdict.exit_code) == ("passed with warnings: not steady", 0)
         assert reason_text(verdict.reasons[0]).startswith("not steady: throughput climbed from 259")

@@ -28,13 +28,13 @@ from confman_tui.results.thresholds.text import (
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import drill_document
-from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.runs.result_files import read_series
 from confman_tui.wording.verdicts import reason_text
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
-from tests.support.result_samples import as_repeats
+from tests.support.result_samples import as_repeats, printed_result
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 STALE = ReadsVerdict(reads=711, registers=3, linearizable=False, stale=3, oldest_s=0.45, enough=True)
@@ -231,9 +231,9 @@ def test_table_and_json_hold_them_and_old_files_load():
         "lacks_writes": False,
         "unanswered": 0,
     }
-    assert [one.state for one in result_from(document).thresholds] == [one.state for one in ended]
+    assert [one.state for one in printed_result(document).thresholds] == [one.state for one in ended]
     del document["thresholds"]
-    assert result_from(document).thresholds == ()
+    assert printed_result(document).thresholds == ()
     assert "thresholds" not in in_pipe(RESULT)
 
 

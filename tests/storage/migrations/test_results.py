@@ -10,12 +10,13 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import Breach, BrokenKey
 from confman_tui.measurement.failure_causes import Cause
-from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.results.model import Trend
 from confman_tui.results.verdict import verdict_of
+from confman_tui.storage.files.drill_files import drill_from
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.scenario_json import result_from, saved_scenario_document, scenario_document
-from confman_tui.storage.migrations.results import upgraded_summary
+from confman_tui.storage.migrations.results import upgraded_drill, upgraded_summary
+from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
 
 
@@ -57,7 +58,7 @@ def test_an_errors_cause_is_read_from_its_text():
     assert causes == {"500 from http://a:1": Cause.ERROR_STATUS, "not replicated: no quorum": Cause.NOT_REPLICATED}
 
 
-FELL = "not steady: throughput fell from 900 to 300 req/s"
+FELL = "not steady: throughput fell from 900.0 to 300.0 req/s"
 
 
 @pytest.mark.parametrize(
@@ -90,6 +91,15 @@ def test_an_election_learns_of_its_power_cut_from_the_outage(is_power_cut):
     assert read_as_of("0.9.0", result=run).elections[0].fault.power_cut is is_power_cut
 
 
+def test_a_drills_reasons_get_their_words_from_their_texts():
+    unchecked = {"exit_code": 1, "text": "drill: no round could be judged", "word": "no request succeeded"}
+    gone = {"exit_code": 4, "text": "drill: http://a:1 did not come back: refused", "word": "unavailable too long"}
+    saved = {"version": "0.2.0", "rounds": [], "verification": None, "reasons": [unchecked, gone]}
+    reasons = drill_from(upgraded_drill(saved), None).reasons
+    assert [reason.word for reason in reasons] == ["no round checked", "node did not come back"]
+    assert reasons[0].text == "no round could be judged"
+
+
 def test_a_trouble_that_was_saved_as_text_still_fails_the_run():
     trouble = {"code": EXIT_SAVE_FAILED, "text": "a.csv: the disk is full", "word": Reason.FILES_NOT_WRITTEN}
     verdict = verdict_of(read_as_of("0.6.0", troubles=[trouble]))
@@ -113,4 +123,4 @@ def test_a_trouble_that_was_saved_as_text_still_fails_the_run():
 def test_a_finding_that_was_saved_as_a_sentence_gets_todays_terms(saved, shown):
     findings = [Finding("a", FindingStatus.FAILED, saved), Finding.of_check("b", FindingStatus.FAILED, Quote(saved))]
     result = read_as_of("0.7.0", findings=to_json(findings))
-    assert [finding_line(finding) for finding in result.findings] == [shown, shown]
+    assert [finding_text(finding) for finding in result.findings] == [shown, shown]

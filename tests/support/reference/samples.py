@@ -54,6 +54,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillResult, ScenarioResult, SeriesKind
+from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_from_reasons
@@ -164,6 +165,7 @@ def _results(folder: Path) -> Samples:
     monitor, found = SimpleNamespace(view=full(ClusterView)), SimpleNamespace(title="etcd")
     cluster = ClusterConnection.summary(SimpleNamespace(nodes=NODES, monitor=monitor, found=found, insecure=True))
     result = full(ScenarioResult, name="write-10u", tier="small")
+    result = replace(result, findings=(*result.findings, unsaved_file_finding("the disk is full")))
     result = replace(result, repeats=tuple(replace(result.repeats[0], stopped_early=False) for _ in range(2)))
     save_result(replace(result, parts=(result,)), settings, cluster)
     save_drill(full(DrillResult), folder, "small", cluster)
