@@ -22,6 +22,7 @@ from tests.support.simulation.locustfile import SimulatedLocustfile
 from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.new_nodes import COLD_S, NewNodes
 from tests.support.simulation.session import open_session, request_scenarios, run_command
+from tests.support.waiting import until
 
 pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), pytest.mark.heavy]
 
@@ -226,6 +227,41 @@ async def test_a_stop_leaves_no_run_and_no_key_and_the_next_run_is_warmed(cluste
     assert (warmups_in(recorded), saved_warmth()) == (2, [Warmth.WARM])
 
 
+@pytest.mark.parametrize(("is_skipped", "warmups", "warmth"), [(True, 1, Warmth.COLD), (False, 2, Warmth.WARM)])
+async def test_the_writes_of_an_unfinished_warm_up_do_not_make_the_nodes_warm(
+    cluster, monkeypatch, is_skipped, warmups, warmth
+):
+    monkeypatch.setattr(warming, "WARMING_REQUESTS", 10_000)
+    cluster.commits = [995.0] * 3
+    async with open_session("--duration 1", cluster, interactive=True) as (session, recorded):
+
+        async def end_late():
+            await until(lambda: sum(cluster.warming["PUT", node] for node in range(3)) >= 130)
+            monkeypatch.setattr(warming, "WARMING_REQUESTS", REQUESTS)
+            (session.stops.warming.set if is_skipped else session.stop)()
+
+        await asyncio.gather(run_scenarios_in_turn(session, ["read-1u"]), end_late())
+        await request_scenarios(session, recorded, ("read-1u",))
+    assert (warmups_in(recorded), set(saved_warmth())) == (warmups, {warmth})
+
+
+async def test_a_dashboard_on_warm_nodes_says_nothing_of_cold_ones(cluster):
+    async with open_session("--duration 1", cluster, interactive=True) as (session, recorded):
+        await request_scenarios(session, recorded, ("read-1u",))
+    assert (warmups_in(recorded), saved_warmth()) == (1, [Warmth.WARM])
+    assert "cold" not in recorded.texts()
+
+
+@pytest.mark.parametrize(("failing", "warmth"), [({0}, Warmth.WARM), ({0, 1, 2}, Warmth.UNKNOWN)])
+async def test_warm_nodes_whose_scrape_fails_are_never_cold_or_warmed(cluster, failing, warmth):
+    cluster.commits = [5000] * 3
+    async with open_session("--duration 1", cluster, interactive=True) as (session, recorded):
+        await request_scenarios(session, recorded, ("read-1u",))
+        cluster.failing_scrapes = failing
+        await request_scenarios(session, recorded, ("read-1u",))
+    assert (warmups_in(recorded), saved_warmth()) == (0, [Warmth.WARM, warmth])
+
+
 async def test_slow_nodes_get_ninety_seconds(cluster, monkeypatch):
     monkeypatch.setattr(warming, "WARMING_REQUESTS", 10_000)
     monkeypatch.setattr("tests.support.simulation.new_nodes.COLD_S", 1.5)
@@ -243,3 +279,5 @@ async def test_failing_requests_warm_nothing_and_fail_no_run(cluster, monkeypatc
     ended = await run_command("--scenario read-1u,write-1u --duration 1", cluster)
     assert (ended.exit_code, warmups_in(ended.recorded), saved_warmth()) == (EXIT_OK, 1, [Warmth.COLD] * 2)
     assert ended.recorded.texts().count("given up") == 1
+    (began,) = filter(is_warming, ended.recorded.events)
+    assert ended.recorded.of(ScenarioStarted)[0].at - began.at == pytest.approx(3, abs=1.5)

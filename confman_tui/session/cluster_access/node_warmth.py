@@ -30,8 +30,8 @@ class _Processes:
     first_seen_at: float
     is_warm: bool = False
     load_s: float = 0.0
-    seeded_keys: int = 0
-    """Seeding does not warm the nodes, so its writes are taken off their commits."""
+    uncounted_writes: int = 0
+    """Neither seeding nor a part of the warm-up makes the nodes warm, so their writes are taken off the commits."""
     has_had_warmup: bool = False
     """Whether this session has warmed them, or has tried to until that failed or was skipped."""
     was_called_cold: bool = False
@@ -71,8 +71,9 @@ class NodeWarmth:
     def has_had_warmup(self) -> bool:
         return self._processes.has_had_warmup
 
-    def note_seeding(self, keys: int) -> None:
-        self._processes.seeded_keys += keys
+    def note_uncounted_writes(self, writes: int) -> None:
+        """Record writes of seeding or of the warm-up, whose commits are no evidence of warm nodes."""
+        self._processes.uncounted_writes += writes
 
     def note_load(self, seconds: float) -> None:
         self._processes.load_s += seconds
@@ -101,7 +102,7 @@ class NodeWarmth:
         if counts.is_demo or not shown:
             return Warmth.UNKNOWN
         processes = self._present_processes(shown)
-        is_any_new = min(shown.values()) - processes.seeded_keys < WARM_AFTER_COMMITS
+        is_any_new = min(shown.values()) - processes.uncounted_writes < WARM_AFTER_COMMITS
         if not (is_any_new or processes.is_warm) and len(shown) < len(counts.by_node):
             return Warmth.UNKNOWN
         if is_any_new and not processes.is_warm and processes.are_local is None:

@@ -54,7 +54,7 @@ async def seed(session: Session) -> None:
         await session.cluster.warmth.assess()  # before the seeding adds to the nodes' commits
         await dataset.seed()
         if not session.settings.read_only:
-            session.cluster.warmth.note_seeding(len(dataset.keys))
+            session.cluster.warmth.note_uncounted_writes(len(dataset.keys))
             session.cluster.keys_seeded_ahead += len(dataset.keys)
 
 

@@ -48,6 +48,7 @@ async def warm_new_nodes(session: Session) -> None:
     dataset = session.cluster.dataset
     await dataset.remove_workload_keys(is_quiet=True)
     keys = await dataset.seed_workload_keys(_WORKLOAD, _VALUE_BYTES, is_quiet=True)
+    session.cluster.warmth.note_uncounted_writes(2 * _WORKLOAD.keys)  # each key is seeded and removed
     if not session.stopping():
         _note_outcome(session, await _send_requests(session, replace(_plan(session), key_space=keys)))
     with contextlib.suppress(StoppedError):
@@ -135,6 +136,7 @@ def _progress(sample: SecondSample, elapsed_s: float) -> ProgressMade:
 def _note_outcome(session: Session, outcome: RunOutcome) -> None:
     """Record what the nodes have had. After a stop, the next run warms them again; after a skip or failure, not."""
     warmth = session.cluster.warmth
+    warmth.note_uncounted_writes(outcome.writes_ok + outcome.writes_failed)
     has_failed = not outcome.requests or outcome.failures > _MAX_FAILED_SHARE * outcome.requests
     if not has_failed:
         warmth.note_load(outcome.ended - outcome.started)

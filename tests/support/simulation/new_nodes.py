@@ -17,6 +17,8 @@ class NewNodes(Whole):
         super().__init__()
         self.commits = [1.0, 1.0, 1.0]
         """None for a node without the counter."""
+        self.failing_scrapes = set()
+        """The numbers of the nodes that respond to a scrape with 500."""
         self.is_demo = False
         self.started_at = simulated_now()
         self.warming = Counter()
@@ -40,6 +42,8 @@ class NewNodes(Whole):
 
     async def _answer(self, node, method, path, body):
         if path == "/metrics":
+            if self.nodes.index(node) in self.failing_scrapes:
+                return 500, None, None
             return 200, self._metrics(node), None
         is_load = "/config/" in path and "httpx" not in node.latest_head
         is_warming = is_load and WARMING_NAMESPACE in path
