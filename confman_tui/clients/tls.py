@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text.encoding import decode_text
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 
 if TYPE_CHECKING:
     from confman_tui.settings import Settings
@@ -193,6 +193,8 @@ def _load_client_certificate(context: ssl.SSLContext, cert: str, key: str | None
     try:
         context.load_cert_chain(cert, key, no_password)
     except ssl.SSLError as error:
+        _refuse_pem_in_other_encoding("--cert", cert)
+        _refuse_pem_in_other_encoding("--key", key)
         why = "the key does not belong to the certificate" if "MISMATCH" in str(error.reason) else "no PEM"
         hint = "" if key else "; --key names the file of its key"
         raise UsageError(f"--cert: {cert!r} can't be used: {why}{hint}") from None
@@ -217,6 +219,8 @@ def _load_ca_file(context: ssl.SSLContext, path: Path, source: str) -> None:
             context.load_verify_locations(cadata=_repair_certificates(data))
     except ssl.SSLError:
         raise UsageError(f"{shown} holds no certificate in PEM (BEGIN CERTIFICATE)") from None
+    except NotUtf8Error as error:
+        raise UsageError(f"{shown} {error}") from None
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) and error.strerror else "malformed path"
         raise UsageError(f"{shown} can't be read: {why}") from None
@@ -224,9 +228,24 @@ def _load_ca_file(context: ssl.SSLContext, path: Path, source: str) -> None:
         raise UsageError(f"{shown} holds no certificate in PEM (BEGIN CERTIFICATE)")
 
 
+def _is_pem(data: bytes) -> bool:
+    """Return whether this is meant as text, in whatever encoding, and not as DER."""
+    return b"-----BEGIN" in data.replace(b"\0", b"")
+
+
+def _refuse_pem_in_other_encoding(flag: str, file: str | None) -> None:
+    try:
+        if file is not None and _is_pem(data := Path(file).read_bytes()):
+            decode_text(data)
+    except OSError as error:
+        raise UsageError(f"{flag}: {file!r} can't be read: {error.strerror}") from None
+    except NotUtf8Error as error:
+        raise UsageError(f"{flag}: {file!r} {error}") from None
+
+
 def _repair_certificates(data: bytes) -> str | bytes:
     """Make a CA file loadable if it is DER, has a byte order mark, or lacks a line end between certificates."""
-    if b"-----BEGIN" not in data.replace(b"\0", b""):
+    if not _is_pem(data):
         return data
     return decode_text(data).replace("----------", "-----\n-----").encode("ascii", "ignore").decode()
 

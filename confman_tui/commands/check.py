@@ -18,6 +18,7 @@ from confman_tui.checks.durability.rules import KeyState
 from confman_tui.checks.linearizability import check_linearizable
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.text.encoding import NotUtf8Error
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
 from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, ParsedHistory, jepsen_lines
@@ -102,6 +103,8 @@ def _parse_history_file(argument: str) -> ParsedHistory:
             parsed = ParsedHistory(iter(partial(file.readline, MAX_LINE_BYTES + 1), b""))
     except OSError as error:
         raise UsageError(f"{name} can't be read: {os_error_text(error)}") from None
+    except NotUtf8Error as error:
+        raise UsageError(f"{name} {error}") from None
     except MalformedHistoryError as error:
         raise UsageError(f"{name}, {one_line(str(error), 400)}") from None
     if not parsed.registers:

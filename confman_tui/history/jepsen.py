@@ -11,7 +11,6 @@ That is ``ok``, ``fail`` (it had no effect) or ``info`` (its effect is unknown).
 
 from __future__ import annotations
 
-import codecs
 from collections.abc import Iterable, Iterator, Sequence
 from heapq import heappop, heappush
 from itertools import count
@@ -20,6 +19,7 @@ from typing import Any, Literal
 
 import msgspec
 
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
@@ -48,7 +48,7 @@ class _Event(msgspec.Struct, gc=False):
 
 class ParsedHistory:
     """A parsed history file. In its operations, times are line numbers, ``node`` names the Jepsen process, and each
-    value is replaced by its index from `values`. Raises MalformedHistoryError."""
+    value is replaced by its index from `values`. Raises MalformedHistoryError or NotUtf8Error."""
 
     def __init__(self, lines: Iterable[bytes]) -> None:
         self.registers: dict[str, list[Operation]] = {}
@@ -68,9 +68,11 @@ class ParsedHistory:
                 if number > MAX_LINES or size > MAX_BYTES or len(line) > MAX_LINE_BYTES:
                     limits = f"{MAX_LINES:,} lines, {MAX_LINE_BYTES >> 10} KiB a line and {MAX_BYTES >> 20} MiB"
                     raise ValueError(f"over the limits of {limits}")
-                if text := line.removeprefix(codecs.BOM_UTF8).strip():
+                if text := decode_text(line, number).strip():
                     self._add_event(decode(text), number)
-        except (msgspec.DecodeError, UnicodeError, RecursionError) as error:
+        except NotUtf8Error:
+            raise
+        except (msgspec.DecodeError, RecursionError) as error:
             allowed = "a JSON object with process, type (invoke, ok, fail, info), f (read, write, cas) and value"
             raise MalformedHistoryError(f"line {number}: {str(error)[:100]}; a line is {allowed}") from None
         except ValueError as error:

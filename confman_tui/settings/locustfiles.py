@@ -9,6 +9,7 @@ from pathlib import Path
 from string import ascii_uppercase
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 from confman_tui.settings.scenarios import Scenario, Target
 from confman_tui.settings.workload import Workload
 from confman_tui.settings.workload_file import scenario_name_from_stem
@@ -29,9 +30,19 @@ def locustfile_scenarios(paths: Iterable[str], workload: Scenario | None) -> tup
     for key, path in zip(LOCUSTFILE_HOTKEYS, files, strict=False):
         if not (path.suffix == ".py" and os.path.isfile(path)):  # noqa: PTH113 (it never raises)
             raise UsageError(f"--locustfile: {path} is not a Python file; name an existing .py file")
+        _require_utf8(path)
         name = scenario_name_from_stem(path.stem)
         if taken.setdefault(name, str(path)) != str(path):
             raise UsageError(f"--locustfile: {path} and {taken[name]} are both the scenario {name}; rename one")
         load = replace(Workload.put_get(0.5), name=name, locustfile=str(path))
         found.append(Scenario(key, name, DEFAULT_USERS, DEFAULT_DURATION_S, Target.ANY, workload=load))
     return tuple(found)
+
+
+def _require_utf8(path: Path) -> None:
+    try:
+        decode_text(path.read_bytes())
+    except OSError as error:
+        raise UsageError(f"--locustfile: {path} can't be read: {error.strerror}") from None
+    except NotUtf8Error as error:
+        raise UsageError(f"--locustfile: {path} {error}") from None

@@ -13,6 +13,7 @@ from typing import Any, Final, cast
 from urllib.parse import parse_qsl, quote, unquote, urlencode
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 from confman_tui.plugin import Plugin, PluginError
 from confman_tui.systems.interface import System
 from confman_tui.systems.plugins.adapter import PluginSystem
@@ -99,6 +100,8 @@ class Systems(Mapping[str, System]):
             return cast(System, definition() if isinstance(definition, type) else definition)
         except UsageError:
             raise
+        except NotUtf8Error as error:
+            raise UsageError(f"--system {source} {error}") from None
         except (Exception, SystemExit) as error:
             raise UsageError(f"--system {source}: {failure_text(error)}") from None
 
@@ -118,7 +121,7 @@ def _import_plugin_file(path: str) -> ModuleType:
     module = ModuleType(f"system_plugin:{path}")
     sys.modules[module.__name__] = module
     module.__file__ = path
-    exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))
+    exec(compile(decode_text(Path(path).read_bytes()), path, "exec", dont_inherit=True), vars(module))
     return module
 
 

@@ -145,7 +145,6 @@ def test_a_file_of_cas_as_people_save_it(authority, tmp_path):
     for saved in (
         pem + pem,
         b"\xef\xbb\xbf" + pem,
-        pem.decode().encode("utf-16"),
         ssl.PEM_cert_to_DER_cert(pem.decode()),
     ):
         file.write_bytes(saved)

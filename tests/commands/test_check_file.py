@@ -80,7 +80,7 @@ def test_a_violation_in_a_long_history_is_shown_by_a_few_operations(check):
 def test_a_malformed_line_is_named(check, line):
     code, said = check([event(0, "invoke", "write", 1, time=5), line])
     assert (code, said.count("\n")) == (2, 1)
-    assert ", line 2: " in said
+    assert ("is not UTF-8 text (line 2): " if line == "\udcff" else ", line 2: ") in said
 
 
 def test_an_empty_file_and_one_over_the_limit_are_refused(check, monkeypatch):

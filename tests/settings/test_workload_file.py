@@ -31,7 +31,7 @@ def test_the_sample_of_the_manual():
 
 def test_a_file_as_windows_saves_it(tmp_path):
     path = tmp_path / "w.toml"
-    path.write_bytes(SAMPLE.read_text().replace("\n", "\r\n").replace("think_time", "Think-Time").encode("utf-16"))
+    path.write_bytes(SAMPLE.read_text().replace("\n", "\r\n").replace("think_time", "Think-Time").encode("utf-8-sig"))
     assert load_workload(str(path)) == load_workload(str(SAMPLE))
 
 

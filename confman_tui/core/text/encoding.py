@@ -1,28 +1,21 @@
-"""Decodes text files in the encodings in which editors, spreadsheets and Windows save them."""
+"""Decodes the text files that users give us: UTF-8, with or without a byte order mark."""
 
 from __future__ import annotations
 
-import codecs
 
-_BYTE_ORDER_MARKS = (
-    (codecs.BOM_UTF8, "utf-8"),
-    (codecs.BOM_UTF32_LE, "utf-32-le"),  # begins with the mark of UTF-16
-    (codecs.BOM_UTF32_BE, "utf-32-be"),
-    (codecs.BOM_UTF16_LE, "utf-16-le"),
-    (codecs.BOM_UTF16_BE, "utf-16-be"),
-)
+class NotUtf8Error(ValueError):
+    """A file has another encoding. The message goes after the file's name."""
+
+    def __init__(self, line: int) -> None:
+        super().__init__(f"is not UTF-8 text (line {line}): save it with the encoding UTF-8")
 
 
-def decode_text(data: bytes) -> str:
-    """Decode UTF-8, or UTF-16 or UTF-32 with a byte order mark, and normalise line endings to LF. Raises ValueError for
-    other encodings, with a message to put after the file's name, such as "is not UTF-8 text (line 3)"."""
-    mark, encoding = next(((mark, name) for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), (b"", "utf-8"))
-    data = data[len(mark) :]
+def decode_text(data: bytes, first_line: int = 1) -> str:
+    """Decode a file, or its part from ``first_line`` on, and turn all line endings into LF. Raises NotUtf8Error."""
     try:
-        text = data.decode(encoding)
+        text = data.decode("utf-8-sig")
     except UnicodeDecodeError as error:
-        line = len(data[: error.start].decode(encoding, "replace").splitlines()) or 1
-        raise ValueError(f"is not UTF-8 text (line {line}): save it with the encoding UTF-8") from None
-    if "\0" in text:
-        raise ValueError("holds zero bytes, as UTF-16 without a byte order mark does: save it with the encoding UTF-8")
+        raise NotUtf8Error(first_line + error.object.count(b"\n", 0, error.start)) from None
+    if "\0" in text:  # UTF-16 without a byte order mark can be valid UTF-8
+        raise NotUtf8Error(first_line + text.count("\n", 0, text.index("\0")))
     return text.replace("\r\n", "\n").replace("\r", "\n")

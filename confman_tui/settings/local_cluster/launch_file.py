@@ -14,7 +14,7 @@ from confman_tui.core.node_log import LOG_FILE
 from confman_tui.settings import values
 from confman_tui.settings.local_cluster.shell_words import check_comments, split_command
 from confman_tui.settings.options import BY_NAME
-from confman_tui.settings.sources.settings_file import read_toml
+from confman_tui.settings.sources.settings_file import read_text, read_toml
 from confman_tui.settings.values.input_text import with_suggestion
 from confman_tui.systems import SYSTEMS, registry
 from confman_tui.systems.launch import (
@@ -103,7 +103,7 @@ def _spec_at(path: Path) -> LaunchSpec:
     if document is None:
         raise UsageError(f"--launch: {path} does not exist; give the path of {_ALLOWED}")
     try:
-        check_comments(path.read_text(encoding="utf-8", errors="replace") if path.is_file() else "")
+        check_comments(read_text(path, "launch file"))
         return parse_launch(document, absolute)
     except (ValueError, OSError) as error:
         raise UsageError(f"{path}: {error}") from None

@@ -1,16 +1,15 @@
-"""Reads CSV files of results, even after an editor or spreadsheet has changed the encoding, separator, decimal mark or
-digit grouping, or added rows above the heading. Anything ambiguous is refused with its line number."""
+"""Reads CSV files of results, even after an editor or spreadsheet has changed the separator, decimal mark or digit
+grouping, or added rows above the heading. Anything ambiguous is refused with its line number."""
 
 from __future__ import annotations
 
-import codecs
 import csv
 import io
 import re
 from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 
-from confman_tui.core.text.encoding import decode_text
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 from confman_tui.results.formatting import one_line
 
 _SEPARATORS = ",;\t|"
@@ -21,6 +20,7 @@ _NUMBER = re.compile(rf"[+-]?\d[\d.,{_DIGIT_GROUP_SEPARATORS}]*([eE][+-]?\d+)?")
 _GROUPED_INTEGER = re.compile(r"[+-]?[1-9]\d{0,2}([.,])\d{3}(\1\d{3})*")
 """Matches ``1.234.567`` and ``1,234``. With a single mark, it could also be a number with three decimals."""
 _POINT, _COMMA = ".", ","
+_UNDECODABLE = "\N{REPLACEMENT CHARACTER}"
 
 Row = dict[str, str | None]
 """Cells by column name; None for cells missing from a short line."""
@@ -28,27 +28,22 @@ Row = dict[str, str | None]
 
 def read_table(data: bytes, required: Collection[str], optional: Collection[str] = ()) -> Iterator[Row]:
     """Yield the non-blank rows, with numbers in Python's notation, given the required and optional column names. Raises
-    ValueError for a missing column or ambiguous number; the caller adds the file name to the message."""
-    text = _decode(data)
-    separator, above, names = _find_heading(text, required, optional)
+    ValueError for a missing column or ambiguous number; the caller adds the file name to the message. Bytes that are
+    not UTF-8 matter only in the heading and in numbers."""
+    # after a loss of power, unflushed parts of a file may be zeros
+    intact = b"\n".join(line for line in data.splitlines() if b"\0" not in line)
+    text = intact.decode("utf-8-sig", errors="replace")
+    try:
+        separator, above, names = _find_heading(text, required, optional)
+    except ValueError:
+        decode_text(data)  # raises if another encoding is the cause
+        raise
     rows = list(islice(_numbered_rows(text, separator), above + 1, None))
     rewrite = _NumberNormalizer(rows, separator)
     for _, cells in rows:
         if any(cells):
             filled: list[str | None] = [rewrite.normalize(cell.strip()) for cell in cells]
             yield dict(zip(names, filled + [None] * (len(names) - len(filled)), strict=False))
-
-
-def _decode(data: bytes) -> str:
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE, codecs.BOM_UTF32_BE)):
-        return decode_text(data)
-    # after a loss of power, unflushed parts of a file may be zeros
-    data = b"".join(line for line in data.splitlines(keepends=True) if b"\0" not in line)
-    try:
-        return decode_text(data)
-    except ValueError:
-        # spreadsheet programs save in the encoding of old Windows
-        return decode_text(data.decode("cp1252", "replace").encode())
 
 
 def _numbered_rows(text: str, separator: str) -> Iterator[tuple[int, list[str]]]:
@@ -90,6 +85,8 @@ class _NumberNormalizer:
         unclear = ""
         for line, cells in rows:
             for cell in cells:
+                if _UNDECODABLE in cell and _NUMBER.fullmatch(cell.replace(_UNDECODABLE, "").strip()):
+                    raise NotUtf8Error(line)
                 if (_POINT in cell or _COMMA in cell) and _NUMBER.fullmatch(cell.strip()):
                     where = f"'{one_line(cell, 40)}' in line {line}"
                     mark = _decimal_mark(cell.strip())

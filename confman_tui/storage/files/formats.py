@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.text.command_lines import json_without_commands, without_commands
-from confman_tui.core.text.encoding import decode_text
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 from confman_tui.results.formatting import to_json as to_json
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 
@@ -65,15 +65,14 @@ def read_file(path: Path, file_kind: str, max_bytes: int) -> bytes:
 
 
 def read_json(path: Path, file_kind: str) -> Any:
-    """Parse a JSON file. Raises as `read_file` does, and ValueError or RecursionError if it is not JSON."""
+    """Parse a JSON file. Raises ResultsError if it is unreadable, and ValueError or RecursionError if it is no JSON."""
     if os.path.exists(path) and not os.path.isfile(path):  # noqa: PTH110, PTH113 (those of Path may raise)
         raise ResultsError(f"{path} is not a regular file")  # reading a pipe would block
     data = read_file(path, f"{file_kind} of confman-tui", _MAX_FILE_BYTES)
     try:
-        return msgspec.json.decode(data)
-    except ValueError:
-        # slower, but it reads NaN and what editors save
         return json.loads(decode_text(data))
+    except NotUtf8Error as error:
+        raise ResultsError(f"{path} {error}") from error
 
 
 def from_json[T](fields: object, model_class: type[T]) -> T:

@@ -12,6 +12,7 @@ import msgspec
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.errors import Reason
+from confman_tui.core.text.encoding import NotUtf8Error
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.results.formatting import from_iso, one_line
 from confman_tui.results.seconds_bucket import SecondsBucket
@@ -76,6 +77,8 @@ def read_timeline(path: Path, end: float | None = None) -> Timeline:
     data = read_file(path, "timeline of confman-tui", _MAX_FILE_BYTES)
     try:
         return _parse_timeline(read_table(data, _REQUIRED_COLUMNS, _OPTIONAL_COLUMNS), end)
+    except NotUtf8Error as error:
+        raise ResultsError(f"{path} {error}") from error
     except ValueError as error:
         raise ResultsError(f"{path} is not a confman-tui timeline: it {error}") from error
 

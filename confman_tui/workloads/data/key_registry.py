@@ -13,7 +13,7 @@ from typing import Any
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.paths import ensure_output_folder
-from confman_tui.core.text.encoding import decode_text
+from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 
 Key = tuple[str, str]
 """(namespace, key name)"""
@@ -43,6 +43,8 @@ def read_registry(path: Path) -> tuple[Key, ...]:
         entries: Any = json.loads(decode_text(path.read_bytes()))
     except OSError as error:
         raise UsageError(f"BENCH_KEY_REGISTRY_FILE {path} can't be read: {error.strerror}.") from None
+    except NotUtf8Error as error:
+        raise UsageError(f"BENCH_KEY_REGISTRY_FILE {path} {error}.") from None
     except ValueError:
         raise UsageError(f"BENCH_KEY_REGISTRY_FILE {path} is not JSON.") from None
     wanted = 'a JSON list of {"namespace": …, "key": …} objects or of [namespace, key] pairs'

@@ -41,8 +41,10 @@ def _european(cell):
 SAVED: dict[str, Callable[[str], bytes]] = {
     "byte order mark": lambda text: text.encode("utf-8-sig"),
     "carriage returns": lambda text: text.replace("\n", "\r\n").encode(),
-    "Unicode text": lambda text: _rewritten(text, "\t").encode("utf-16"),
-    "old Windows": lambda text: text.encode("cp1252"),
+    "carriage returns alone": lambda text: text.replace("\n", "\r").encode(),
+    "tabs": lambda text: _rewritten(text, "\t").encode(),
+    "a title in another encoding": lambda text: f"Größe\n{text}".encode("cp1252"),
+    "zeros after a loss of power": lambda text: text.encode() + bytes(100),
     "semicolons and decimal commas": lambda text: _rewritten(text, ";", _european).encode("utf-8-sig"),
     "a title and blank rows": lambda text: f"Results of June,,\n,,\n{text}\n,,,,\n".encode(),
     "quotes": lambda text: _rewritten(text, quoting=csv.QUOTE_ALL).encode(),
@@ -88,6 +90,12 @@ def test_a_timeline_is_read_however_it_was_saved(tmp_path, how):
 def test_what_is_unclear_is_refused_with_its_place(text, why):
     with pytest.raises(ValueError, match=re.escape(why)):
         list(read_table(text.encode(), ("a", "b")))
+
+
+@pytest.mark.parametrize("number", ["1\u00a0504", "1’504,5", "15\u00a0"])
+def test_a_number_with_a_mark_in_another_encoding_is_refused(number):
+    with pytest.raises(ValueError, match=r"is not UTF-8 text \(line 3\)"):
+        list(read_table(f"a;b\n1;2\n{number};2\n".encode("cp1252"), ("a", "b")))
 
 
 def test_the_other_numbers_tell_the_decimal_mark():
