@@ -19,10 +19,12 @@ _partial_paths_lock = _thread.allocate_lock()
 
 
 @contextmanager
-def partial_file(path: Path) -> Iterator[BinaryIO]:
-    """Create a file that is removed after the block or by `exit_now`, unless the block has renamed it."""
+def partial_file(path: Path, mode: int) -> Iterator[BinaryIO]:
+    """Create a file that is removed after the block or by `exit_now`, unless the block has renamed it. Whatever
+    has that name is removed first, so no link is followed."""
     with _partial_paths_lock:
-        file = path.open("wb")
+        path.unlink(missing_ok=True)
+        file = open(path, "xb", opener=lambda name, flags: os.open(name, flags, mode))  # noqa: SIM115 (closed below)
         _partial_paths.add(path)
     try:
         with file:

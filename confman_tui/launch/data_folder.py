@@ -171,7 +171,7 @@ def _check_or_create_cluster_info(
     layout = path / _CLUSTER_INFO_FILE
     if not layout.exists() and not layout.is_symlink():
         info = _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes), system)
-        disk.write_atomically(layout, msgspec.json.encode(info), fsync=False)
+        disk.save_file(layout, msgspec.json.encode(info), fsync=False)
         return
     try:
         found = msgspec.json.decode(disk.read_regular_file(layout, _MAX_CLUSTER_INFO_BYTES), type=_ClusterInfo)
@@ -203,7 +203,7 @@ def _upgrade_format(path: Path, nodes: Sequence[Path], upgrade: StorageUpgrade) 
     try:
         upgrade.prepare(nodes)
         info = _ClusterInfo(_FOLDER_FORMAT_VERSION, len(nodes))
-        disk.write_atomically(path / _CLUSTER_INFO_FILE, msgspec.json.encode(info), fsync=True)
+        disk.save_file(path / _CLUSTER_INFO_FILE, msgspec.json.encode(info), fsync=True)
     except DamagedError as error:
         raise UsageError(
             f"--demo-data {path} was made by an earlier version, and can't be upgraded: {error}. Nothing was changed; "

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import contextlib
-import os
 from pathlib import Path
 
 from confman_tui.core import paths
+from confman_tui.core.machine.atomic_file import atomic_write
 
 THEMES = (
     "textual-dark",
@@ -49,6 +49,5 @@ def save_chosen_theme(name: str, file: Path | None = None) -> None:
     file = file or paths.theme_file()
     with contextlib.suppress(OSError):
         paths.ensure_folder(file.parent)
-        partial = file.with_name(f".{file.name}.{os.getpid()}")
-        partial.write_text(name + "\n", encoding="utf-8")
-        partial.replace(file)
+        with atomic_write(file, fsync=False) as saved:
+            saved.write(f"{name}\n".encode())

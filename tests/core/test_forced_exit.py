@@ -4,7 +4,7 @@ import sys
 import pytest
 
 PROGRAM = """
-import threading
+import os, threading
 from pathlib import Path
 from confman_tui.core import forced_exit, signals
 from confman_tui.storage.files import output_folder
@@ -21,11 +21,11 @@ def replace():
         pass
 
 hanging = threading.Event()
-output_folder.copy_permissions = hang
+os.fchmod = hang
 signals.FORCED_EXIT_DELAY_S = 0
-%s
 threading.Thread(target=%s).start()
 hanging.wait()
+%s
 assert list(Path().glob(".*.part"))
 signals.schedule_forced_exit()
 hang()
@@ -35,7 +35,7 @@ hang()
 def exit_while_writing(folder, preparation, writer):
     (folder / "source").write_text("new")
     (folder / "target").write_text("old")
-    return subprocess.run([sys.executable, "-c", PROGRAM % (preparation, writer)], cwd=folder, timeout=120).returncode
+    return subprocess.run([sys.executable, "-c", PROGRAM % (writer, preparation)], cwd=folder, timeout=120).returncode
 
 
 @pytest.mark.parametrize("writer", ["publish", "replace"])

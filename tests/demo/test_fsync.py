@@ -1,5 +1,7 @@
 """With ``--demo-fsync``, data is on the disk before a message about it is sent; without, nothing is synced."""
 
+import os
+import stat
 from contextlib import asynccontextmanager
 
 import pytest
@@ -23,15 +25,16 @@ def happened(monkeypatch):
     """Records the sequence of writes, syncs and sent messages, and also carries them out."""
     events: list[str] = []
 
-    def noting(what, function):
-        def work(*arguments):
-            function(*arguments)
-            events.append(what)
+    def noting(function, what):
+        def work(fd, *arguments):
+            function(fd, *arguments)
+            events.append(f"folder {what}" if stat.S_ISDIR(os.fstat(fd).st_mode) else what)
 
         return work
 
-    for name, what in (("write_all", "written"), ("sync_file", "synced"), ("sync_folder", "folder synced")):
-        monkeypatch.setattr(disk, name, noting(what, getattr(disk, name)))
+    monkeypatch.setattr(disk, "write_all", noting(disk.write_all, "written"))
+    for name in {"fsync", "fdatasync"} & vars(os).keys():
+        monkeypatch.setattr(os, name, noting(getattr(os, name), "synced"))
     return events
 
 

@@ -12,6 +12,8 @@ import stat
 import sys
 from pathlib import Path
 
+from confman_tui.core.machine.atomic_file import atomic_write
+
 _SAFE_OPEN_FLAGS = os.O_NOFOLLOW | os.O_CLOEXEC | os.O_NONBLOCK
 """Don't follow links, don't pass the file to child processes, and don't wait for the other end of a pipe."""
 
@@ -69,28 +71,18 @@ def write_all(fd: int, data: bytes | bytearray) -> None:
         view = view[os.write(fd, view) :]
 
 
-def write_file(path: Path, data: bytes, *, fsync: bool) -> None:
-    """Create a file with this content, like `create`. Raises OSError."""
-    fd = create(path)
-    try:
-        write_all(fd, data)
-        if fsync:
-            sync_file(fd)
-    finally:
-        os.close(fd)
-
-
 def rename(source: Path, target: Path, *, fsync: bool) -> None:
     source.replace(target)
     if fsync:
         sync_folder(target.parent)
 
 
-def write_atomically(path: Path, data: bytes, *, fsync: bool) -> None:
-    """Create or replace a file so that a kill leaves either its old or its new content. Raises OSError."""
-    fresh = path.with_suffix(".new")
-    write_file(fresh, data, fsync=fsync)
-    rename(fresh, path, fsync=fsync)
+def save_file(path: Path, data: bytes, *, fsync: bool) -> None:
+    """Write a node's file atomically. Its temporary name is fixed, so that kills leave at most one. Raises OSError."""
+    with atomic_write(path, fsync=fsync, mode=0o600, partial=path.with_suffix(".new")) as file:
+        write_all(file.fileno(), data)
+    if fsync:
+        sync_folder(path.parent)
 
 
 def sync_file(fd: int) -> None:

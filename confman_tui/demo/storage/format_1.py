@@ -50,7 +50,7 @@ def rewrite(node_folder: Path, new_path: Callable[[Path], Path]) -> None:
     meta.save(new_path(node_folder / META_FILE), new, fsync=True)
     records = b"".join(map(journal_file.encode_record, entries))
     header = journal_file.encode_file_header(len(records))
-    disk.write_file(new_path(node_folder / JOURNAL_FILE), header + records, fsync=True)
+    disk.save_file(new_path(node_folder / JOURNAL_FILE), header + records, fsync=True)
 
 
 def _write_snapshot(old_path: Path, new_path: Path) -> None:

@@ -50,7 +50,7 @@ class NodeJournal(Journal):  # type: ignore[misc]  # the library has no types
         self._meta = meta.load(self._meta_path)
         self._meta_saved = True
         if not self._path.exists() and not self._path.is_symlink():
-            disk.write_atomically(self._path, journal_file.encode_file_header(), fsync=fsync)
+            disk.save_file(self._path, journal_file.encode_file_header(), fsync=fsync)
         self._fd = disk.open_regular_file(self._path, os.O_RDWR | os.O_APPEND)
         contents = journal_file.read(disk.read_regular_file(self._path), self._path)
         self._entries = contents.entries

@@ -54,4 +54,4 @@ def load(path: Path) -> Meta:
 def save(path: Path, meta: Meta, *, fsync: bool) -> None:
     """Replace the file atomically. Raises OSError."""
     stored = _MetaWithChecksum(term=meta.term, vote=meta.vote, commit=meta.commit, check=_checksum(meta))
-    disk.write_atomically(path, _encode(stored), fsync=fsync)
+    disk.save_file(path, _encode(stored), fsync=fsync)

@@ -16,12 +16,11 @@ from typing import IO, TextIO
 
 from confman_tui.core.errors import ResultsError as ResultsError
 from confman_tui.core.errors import SkippedFileError as SkippedFileError
-from confman_tui.core.forced_exit import partial_file
+from confman_tui.core.machine.atomic_file import PARTIAL_SUFFIX, atomic_write
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.secret import hide_in_output
 
 _SCRATCH_PREFIX = ".confman-tui-"
-_PARTIAL_SUFFIX = ".part"
 _WRITE_TEST_CONTENT = b"confman-tui\n" * 512
 
 
@@ -70,8 +69,8 @@ def _remove_leftovers(directory: Path) -> None:
     for left in directory.glob(f"{_SCRATCH_PREFIX}*"):
         if left.is_dir() and _process_is_gone(left.name.removeprefix(_SCRATCH_PREFIX)):
             shutil.rmtree(left, ignore_errors=True)
-    for left in directory.glob(f".*{_PARTIAL_SUFFIX}"):
-        if _process_is_gone(left.name.removesuffix(_PARTIAL_SUFFIX).rpartition(".")[2]):
+    for left in directory.glob(f".*{PARTIAL_SUFFIX}"):
+        if _process_is_gone(left.name.removesuffix(PARTIAL_SUFFIX).rpartition(".")[2]):
             with contextlib.suppress(OSError):
                 left.unlink()
 
@@ -80,11 +79,6 @@ def _process_is_gone(pid: str) -> bool:
     from confman_tui.core.machine.processes import exists  # imports psutil, which is slow
 
     return pid.isascii() and pid.isdecimal() and len(pid) < 10 and not exists(int(pid))
-
-
-def partial_path_of(path: Path) -> Path:
-    """Return the temporary path under which this process writes the file."""
-    return path.with_name(f".{path.name}.{os.getpid()}{_PARTIAL_SUFFIX}")
 
 
 def fsync_file(path: Path) -> None:
@@ -99,14 +93,6 @@ def _is_stream(path: Path) -> bool:
         return not stat.S_ISREG(found.st_mode) or any(os.path.samestat(found, os.fstat(number)) for number in (1, 2))
     except OSError:
         return False
-
-
-def copy_permissions(source: Path, target: Path) -> None:
-    """Copy mode and ownership, as far as this user is allowed to."""
-    with contextlib.suppress(OSError):
-        found = source.stat()
-        target.chmod(found.st_mode & 0o777)
-        os.chown(target, found.st_uid if os.geteuid() == 0 else -1, found.st_gid)
 
 
 class _TextFile(io.TextIOWrapper):
@@ -125,7 +111,6 @@ def replacing(path: Path) -> Iterator[TextIO]:
     Pipes, devices, this program's own output, and files that can't be replaced (in a read-only folder, or mounted into
     a container) are written in place."""
     target = Path(os.path.realpath(path))
-    partial = partial_path_of(target)
     try:
         if _is_stream(path):
             with _TextFile(path.open("ab")) as stream:
@@ -135,18 +120,10 @@ def replacing(path: Path) -> Iterator[TextIO]:
             with _TextFile(target.open("wb")) as stream:
                 yield stream
             return
-        with partial_file(partial) as file:
-            with _TextFile(file) as stream:
-                copy_permissions(target, partial)
-                yield stream
-                stream.flush()
-                os.fsync(stream.fileno())
-            try:
-                partial.replace(target)
-            except OSError as error:
-                if error.errno != errno.EBUSY:
-                    raise
-                shutil.copyfile(partial, target)
+        with atomic_write(target) as file:
+            stream = _TextFile(file)
+            yield stream
+            stream.flush()
     except OSError as error:
         raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
 
@@ -169,15 +146,10 @@ def publish(target_by_source: Mapping[Path, Path]) -> tuple[Path, ...]:
     Hard links are avoided because overwriting a target (Locust's ``--csv``, an editor) would change the source too."""
     placed = []
     for file, target in target_by_source.items():
-        copy = partial_path_of(target)
         try:
             fsync_file(file)
-            with file.open("rb") as source, partial_file(copy) as stream:
-                shutil.copyfileobj(source, stream)
-                stream.close()
-                fsync_file(copy)
-                copy_permissions(target, copy)
-                copy.replace(target)
+            with file.open("rb") as source, atomic_write(target) as copy:
+                shutil.copyfileobj(source, copy)
             placed.append(target)
         except FileNotFoundError:
             continue

@@ -10,7 +10,7 @@ from __future__ import annotations
 import contextlib
 import csv
 import io
-import os
+import shutil
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
@@ -20,7 +20,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView, NodeState
-from confman_tui.core.machine.held_file import HeldFile
+from confman_tui.core.machine.atomic_file import atomic_write
 from confman_tui.elections.election import Election
 from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.measurement.generator_use import gauges_of
@@ -122,7 +122,7 @@ def _node_column(name: str, node: str) -> str:
 
 
 class TimelineWriter:
-    """Appends flushed rows to ``<name>.part``, which `close` renames. A write error must not fail the run: later rows
+    """Appends flushed rows to ``<name>.part``, which outlasts a kill. A write error must not fail the run: later rows
     are dropped, and `write_error` has the reason."""
 
     def __init__(self, path: Path, nodes: Sequence[str]) -> None:
@@ -132,11 +132,9 @@ class TimelineWriter:
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
         self._first_row_start: float | None = None
-        self._stream: io.TextIOBase | None = None
-        self._held: HeldFile | None = None
+        self._stream: io.TextIOWrapper | None = None
         try:
-            self._stream = self._partial_path.open("w", encoding="utf-8", newline="")
-            self._held = HeldFile(self._partial_path)
+            self._stream = self._partial_path.open("w+", encoding="utf-8", newline="")
         except OSError as error:
             self._abort_on_error(error)
         self._write(self._columns)
@@ -213,8 +211,6 @@ class TimelineWriter:
     def discard(self) -> None:
         stream = self._stream
         self._stream = None
-        if self._held is not None:
-            self._held.release()
         with contextlib.suppress(OSError):
             if stream is not None:
                 stream.close()
@@ -222,19 +218,18 @@ class TimelineWriter:
             self._partial_path.unlink()
 
     def close(self) -> Path | None:
-        """Rename the file and return its path; None after a write error or if already closed."""
-        stream = self._stream
-        if stream is None or self._held is None:
+        """Write the file and return its path; None after a write error or if already closed. The rows are read from
+        the open ``.part``, so it does not matter if somebody has removed that."""
+        if self._stream is None:
             return None
         try:
-            os.fsync(stream.fileno())
-            stream.close()
-            self._held.put_back()
-            self._partial_path.replace(self.path)
+            self._stream.seek(0)
+            with atomic_write(self.path) as file:
+                shutil.copyfileobj(self._stream.buffer, file)
         except OSError as error:
             self._abort_on_error(error)
             return None
-        self._stream = None
+        self.discard()
         return self.path
 
 

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
-import os
-import secrets
-import shutil
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.machine.atomic_file import atomic_write
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.text.encoding import NotUtf8Error, decode_text
 
@@ -23,18 +20,8 @@ def write_registry(path: Path, keys: Iterable[Key]) -> None:
     """Atomically write the seeded keys as a JSON list of ``{"namespace", "key"}``. Raises OSError."""
     text = json.dumps([{"namespace": namespace, "key": key} for namespace, key in keys], indent=0)
     ensure_output_folder(path.parent)
-    draft = path.with_name(f".{path.name}.{secrets.token_hex(4)}")
-    try:
-        with draft.open("x", encoding="utf-8") as file:
-            with contextlib.suppress(OSError):  # a new file gets its mode from the umask
-                shutil.copymode(path, draft)
-            file.write(text + "\n")
-            file.flush()
-            os.fsync(file.fileno())
-        draft.replace(path)
-    except BaseException:
-        draft.unlink(missing_ok=True)
-        raise
+    with atomic_write(path) as file:
+        file.write(f"{text}\n".encode())
 
 
 def read_registry(path: Path) -> tuple[Key, ...]:
