@@ -10,6 +10,7 @@ from typing import TextIO
 
 from confman_tui.core.secret import hide_in_output
 from confman_tui.core.supervision import start_thread
+from confman_tui.core.text.glyphs import drawable
 
 MAX_WAITING_TEXTS = 10_000
 _CHECK_EVERY_S = 0.002
@@ -59,7 +60,7 @@ class OutputQueue:
         while True:
             self._wakeups.get()
             try:
-                self._stream.write(hide_in_output(self._waiting[0]))
+                self._stream.write(drawable(hide_in_output(self._waiting[0]), self._stream))
                 self._stream.flush()
             except OSError as error:
                 self.error = error

@@ -19,8 +19,7 @@ from confman_tui.core.secret import hide_in_output
 from confman_tui.core.text import glyphs
 
 ASCII_ERROR_HANDLER = "confman-tui-ascii"
-CONSOLE_ENCODING = "utf_8_console"
-"""The names under which this module registers its encoding error handler and its codec with `codecs`."""
+"""The name under which this module registers its encoding error handler with `codecs`."""
 PROGRESS_STALL_TIMEOUT_S = 2.0
 """How long the result, or the program's exit, waits for progress lines that nobody reads."""
 _LAST_LINE_TIMEOUT_S = 0.2
@@ -40,7 +39,7 @@ def open_missing_streams() -> None:
         sys.stdout = open(1, "w", encoding="utf-8", closefd=False)  # noqa: SIM115
     if sys.stderr is None:
         sys.stderr = open(2, "w", encoding="utf-8", closefd=False)  # noqa: SIM115
-    install_encoding_fallbacks()
+    _install_ascii_substitutes()
     if sys.stderr is sys.__stderr__:
         sys.stderr = _BestEffortStream(cast(TextIO, sys.stderr))
 
@@ -60,7 +59,7 @@ class _BestEffortStream:
         if self.queue is not None:
             self.queue.wait_until_written()
         with contextlib.suppress(OSError):
-            self._stream.write(hide_in_output(text))
+            self._stream.write(glyphs.drawable(hide_in_output(text), self._stream))
         return len(text)
 
     def flush(self) -> None:
@@ -111,33 +110,12 @@ def _wait_for_earlier_progress() -> None:
         sys.stderr.queue.wait_until_written(inf if os.path.sameopenfile(1, 2) else PROGRESS_STALL_TIMEOUT_S)
 
 
-def install_encoding_fallbacks() -> None:
-    """Make standard output and error replace what their encoding or their console's font lacks, instead of raising."""
+def _install_ascii_substitutes() -> None:
+    """Make standard output and error replace what their encoding lacks, instead of raising."""
     codecs.register_error(ASCII_ERROR_HANDLER, _replace_with_ascii)
-    codecs.register(lambda name: _ConsoleEncoder.codec() if name == CONSOLE_ENCODING else None)
-    limited = os.environ.get("TERM") in glyphs.LIMITED_TERMINALS
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
-            console = limited and stream.isatty() and stream.encoding.lower() == "utf-8"
-            stream.reconfigure(encoding=CONSOLE_ENCODING if console else None, errors=ASCII_ERROR_HANDLER)
-
-
-class _ConsoleEncoder(codecs.IncrementalEncoder):
-    """Encodes UTF-8 after replacing the glyphs that a console's font lacks."""
-
-    def encode(self, text: str, final: bool = False) -> bytes:
-        return text.translate(glyphs.CONSOLE_TABLE).encode("utf-8", self.errors)
-
-    @classmethod
-    def codec(cls) -> codecs.CodecInfo:
-        """Return a codec to register with `codecs`, which encodes with this class and decodes plain UTF-8."""
-        return codecs.CodecInfo(
-            lambda text, errors="strict": (cls(errors).encode(text), len(text)),
-            codecs.lookup("utf-8").decode,
-            incrementalencoder=cls,
-            incrementaldecoder=codecs.lookup("utf-8").incrementaldecoder,
-            name=CONSOLE_ENCODING,
-        )
+            stream.reconfigure(errors=ASCII_ERROR_HANDLER)
 
 
 def _replace_with_ascii(error: UnicodeError) -> tuple[str, int]:
@@ -166,7 +144,7 @@ def write_result(text: str) -> None:
     """Print a result on stdout. Raises UsageError on failure (a full disk), except for a closed pipe."""
     _wait_for_earlier_progress()
     try:
-        print(hide_in_output(text), flush=True)
+        print(glyphs.drawable(hide_in_output(text), sys.stdout), flush=True)
     except BrokenPipeError:
         _discard_stdout()
     except OSError as error:

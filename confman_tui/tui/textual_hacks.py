@@ -39,6 +39,7 @@ from textual.widget import MountError, Widget
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED
 from confman_tui.core.private_names import has_attribute, require_private_names
+from confman_tui.core.text.glyphs import drawable
 from confman_tui.tui.terminal.escape_codes import SegmentWriter
 
 PRIVATE_NAMES = (
@@ -390,7 +391,7 @@ class _HangupSafeFile(io.TextIOBase):
         self._on_hangup: Callable[[], None] | None = on_hangup
 
     def write(self, text: str) -> int:
-        self._run_unless_hung_up(lambda: self._file.write(text))
+        self._run_unless_hung_up(lambda: self._file.write(drawable(text, self._file)))
         return len(text)
 
     def flush(self) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 import unicodedata
@@ -48,6 +49,19 @@ def test_tables_and_bars_are_printed_in_any_encoding(encoding, tmp_path):
     expected = {"ascii": "==-- ~0.5 us . ? a ?", "latin-1": "==-- ±0.5 µs . ? ä ?", "utf-8": "━━── ±0.5 µs … ? ä 語"}
     assert lines[-1] == expected[encoding]
     assert any("██" in line or "##" in line for line in lines[:-1]), "the bars"
+
+
+@pytest.mark.parametrize(
+    ("term", "encoding", "drawn"),
+    [("linux", "utf-8", "√ ═ * ä"), ("linux", "latin-1", "✓ ━ ★ ä"), ("xterm", "utf-8", "✓ ━ ★ ä")],
+)
+def test_only_a_console_with_utf_8_gets_the_glyphs_of_its_font(term, encoding, drawn, monkeypatch, tmp_path):
+    monkeypatch.setenv("TERM", term)
+    near, far = os.openpty()
+    with os.fdopen(near, "rb"), os.fdopen(far, "w", encoding=encoding) as terminal:
+        assert signs.drawable("✓ ━ ★ ä", terminal) == drawn
+    with (tmp_path / "file").open("w", encoding=encoding) as file:
+        assert signs.drawable("✓ ━ ★ ä", file) == "✓ ━ ★ ä"
 
 
 GROUPS: dict[str, Iterable[str]] = {

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import unicodedata
+from typing import TextIO
 
 LIMITED_TERMINALS = frozenset({"linux", "vt100", "vt102", "vt220"})
 """Values of TERM for consoles whose fonts have little more than code page 437."""
@@ -68,6 +70,12 @@ ASCII_TABLE = _translation_table(_ASCII_SUBSTITUTES) | _braille_substitutes("'",
 CONSOLE_TABLE = {code: substitute for code, substitute in ASCII_TABLE.items() if chr(code) not in _CONSOLE_GLYPHS}
 CONSOLE_TABLE |= _translation_table(_CONSOLE_SUBSTITUTES) | _braille_substitutes("▀", "▄", "█")
 """A `str.translate` table for the glyphs that a console's font lacks."""
+
+
+def drawable(text: str, stream: TextIO) -> str:
+    """Replace the glyphs that the font lacks if the stream is a console. Without UTF-8, `to_ascii` does that."""
+    is_console = os.environ.get("TERM") in LIMITED_TERMINALS and stream.isatty() and stream.encoding.lower() == "utf-8"
+    return text.translate(CONSOLE_TABLE) if is_console else text
 
 
 def to_ascii(text: str) -> str:
