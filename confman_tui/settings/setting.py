@@ -142,7 +142,7 @@ def setting(
 ) -> Any:
     """Declare a settable field of `Settings`, with the arguments of `Setting`. ``usage`` is the flag with its metavar
     (``--wait TIME``); a flag alone is a switch, off by default. Pass ``repr=False`` for possible secrets.
-    ``initial`` is the value of a field that is not resolved from settings, as in an event of an earlier version."""
+    ``initial`` is the value of a field that is not resolved from settings, as in an event that lacks it."""
     flag, _, metavar = usage.partition(" ")
     described: dict[str, Any] = {
         "name": flag.removeprefix("--"),

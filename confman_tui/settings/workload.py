@@ -82,7 +82,7 @@ class Workload:
 
     @classmethod
     def put_get(cls, write_share: float, think_s: tuple[float, float] = (0.0, 0.0)) -> Workload:
-        """Build a mix of puts of new keys and gets of seeded keys. It prefers HTTP, for comparison with old runs."""
+        """Build a mix of puts of new keys and gets of seeded keys. It prefers HTTP, so saved runs stay comparable."""
         weights = {OperationKind.GET: 1.0 - write_share, OperationKind.PUT: write_share}
         return cls({kind: weight for kind, weight in weights.items() if weight}, think_s, prefers_grpc=False)
 

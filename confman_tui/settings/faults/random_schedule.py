@@ -1,4 +1,4 @@
-"""Generates the schedule of ``--faults random:N``. A seed keeps the schedule that it gave in an earlier release, so
+"""Generates the schedule of ``--faults random:N``. A seed must always give the same schedule, so
 further kinds of faults are drawn only on request."""
 
 from __future__ import annotations

@@ -170,7 +170,7 @@ class UsedParameters:
     count: int | None = None
     """How many requests the run was to send; None if only a time or an event was to end it."""
     payload_kind: PayloadKind | None = None
-    """The kind of written values; None for a scenario that only reads, and for results of early versions."""
+    """The kind of written values; None for a scenario that only reads, or if not recorded."""
     warmup_s: float = 0.0
     """The warm-up before the run, which is left out of its metrics."""
     reads: ReadRouting | None = None
@@ -257,4 +257,4 @@ USED_PARAMETERS = tuple(item.name for item in fields(UsedParameters))
 _EDITABLE = [parameter for parameter in _PARAMETERS if parameter.editable is not None]
 _LAST_IN_FORM = {"count": 1, "reads": 2, "request-timeout": 3, "label": 4}
 EDITABLE_PARAMETERS = tuple(sorted(_EDITABLE, key=lambda parameter: _LAST_IN_FORM.get(parameter.name, 0)))
-"""In the form's order. Newer fields are last, so that `tab` reaches the others as it does in every release."""
+"""In the form's order. Add a field at the end, so that `tab` keeps reaching the others with the same presses."""

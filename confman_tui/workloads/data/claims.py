@@ -17,6 +17,8 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Final
 
+import msgspec
+
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.machine.processes import identity_of, started_at
@@ -68,9 +70,9 @@ class TierOwner:
     since: str
     """When the program claimed the tier, in ISO 8601 with the time zone."""
     process_table: str = ""
-    """Empty in the claims of 0.5.0 and earlier, which are not renewed and so never expire."""
+    """Says who sees the owner under its pid. A claim without it is not renewed, and so never expires."""
     identity: str = ""
-    """Shows that it is the same process although the wall clock was set. Empty in the claims of 0.9.0 and earlier."""
+    """Shows that it is the same process although the wall clock was set. Empty if not recorded."""
 
     @classmethod
     def this_program(cls) -> TierOwner:
@@ -87,23 +89,9 @@ class TierOwner:
         if short := _SHORT_CLAIM.fullmatch(text):
             return cls("", "", 0, 0.0, "", short[1])
         try:
-            item = json.loads(text)
-            owner = cls(
-                item["user"],
-                item["host"],
-                item["pid"],
-                item["started"],
-                item["since"],
-                item.get("process_table", ""),
-                item.get("identity", ""),
-            )
-        except ValueError, KeyError, TypeError, RecursionError:
+            return msgspec.convert(json.loads(text), cls)  # msgspec's parser refuses a name that is not UTF-8
+        except msgspec.ValidationError, ValueError, RecursionError:
             return None
-        texts = (owner.user, owner.host, owner.since, owner.process_table, owner.identity)
-        numbers = type(owner.pid) is int and type(owner.started) in (int, float)
-        if not numbers or not all(isinstance(one, str) for one in texts):
-            return None
-        return owner
 
     def fitted_to(self, max_value_bytes: int) -> TierOwner:
         """Return the owner as a store with this limit can hold it: whole, or anonymous."""

@@ -125,7 +125,7 @@ def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
         # We know that an owner is running if we can see its process, or if it has to keep renewing its claim.
         is_known_to_run = used.owner.on_this_machine or used.owner.may_expire
-        state = "in use" if is_known_to_run else "claimed from another machine by an earlier version, in use or not"
+        state = "in use" if is_known_to_run else "claimed from another machine without renewals, in use or not"
         lines.append(f"tier {used.tier}: {count} {state}, by {used.owner}{names}")
     return lines
 

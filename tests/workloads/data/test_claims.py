@@ -1,10 +1,12 @@
 """What a claim says about its owner."""
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
 from confman_tui.workloads.data.claims import TierOwner
+from confman_tui.workloads.data.removal import DataInventory, UsedTier, tiers_in_use_lines
 
 ELSEWHERE = TierOwner("ci", "elsewhere", 7, 1.0, "2027-01-01T12:00:00+00:00", "its process table")
 
@@ -16,11 +18,47 @@ ELSEWHERE = TierOwner("ci", "elsewhere", 7, 1.0, "2027-01-01T12:00:00+00:00", "i
         pytest.param({"pid": 1}, False, id="on this machine"),
         pytest.param({"process_table": "another"}, True, id="in another container"),
         pytest.param({"host": "elsewhere"}, True, id="on another machine"),
-        pytest.param({"host": "elsewhere", "process_table": ""}, False, id="of a version that never renews"),
+        pytest.param({"host": "elsewhere", "process_table": ""}, False, id="never renewed"),
     ],
 )
 def test_only_a_claim_that_is_renewed_out_of_sight_may_expire(changes, may_expire):
     assert replace(TierOwner.this_program(), **changes).may_expire is may_expire
+
+
+def stored_claim(release):
+    """Return a claim as that release's own code wrote it."""
+    lines = (Path(__file__).parents[2] / "data/stored/claims.txt").read_text().splitlines()
+    return dict(line.split(" ", 1) for line in lines)[release]
+
+
+@pytest.mark.parametrize(
+    ("release", "pid", "is_renewed"),
+    [
+        ("0.1.0", 19871, False),
+        ("0.5.0", 19881, False),
+        ("0.6.0", 19916, True),
+        ("0.9.0", 19926, True),
+        ("0.10.0", 19936, True),
+    ],
+)
+def test_the_claim_of_each_release_is_understood(release, pid, is_renewed):
+    owner = TierOwner.parse(stored_claim(release))
+    assert owner is not None
+    assert (owner.may_expire, owner.has_exited, bool(owner.identity)) == (is_renewed, False, release == "0.10.0")
+    (line,) = tiers_in_use_lines(DataInventory("", (), (UsedTier("small", owner, ()),)))
+    state = "in use" if is_renewed else "claimed from another machine without renewals, in use or not"
+    assert line.startswith(f"tier small: 0 namespaces {state}, by ann@far-away, pid {pid}, since 2027-01-08T")
+
+
+def test_the_short_claim_of_a_release_is_understood():
+    owner = TierOwner.parse(stored_claim("0.9.0-short"))
+    assert owner is not None
+    assert (owner.is_anonymous, owner.may_expire) == (True, True)
+
+
+def test_a_claim_with_a_name_that_is_not_utf_8_is_read_back():
+    owner = replace(ELSEWHERE, user="j\udcfcrgen")
+    assert TierOwner.parse(owner.claim_text(3)) == owner
 
 
 @pytest.mark.parametrize(("shift_s", "has_exited"), [(1.5, False), (-1.5, False), (2.5, True), (-2.5, True)])
