@@ -121,7 +121,9 @@ def test_a_folder_of_the_original_suite(tmp_path):
     assert load(tmp_path).results[0].entries_before == 1000, "this program's summary has more than Locust's"
 
 
-@pytest.mark.parametrize("content", ["", "Type,Name\n", "a,b\n1,2\n", "Type,Name,Request Count\n,Aggregated,x\n"])
+@pytest.mark.parametrize(
+    "content", ["", "Type,Name\n", "a,b\n1,2\n", "\x00", "Type,Name,Request Count\n,Aggregated,x\n"]
+)
 def test_half_a_csv_of_locust(tmp_path, content):
     (tmp_path / "small-read-1u_stats.csv").write_text(content)
     with pytest.raises(ResultsError, match=r"small-read-1u_stats.csv has no (heading|column)"):

@@ -36,7 +36,7 @@ def read_table(data: bytes, required: Collection[str], optional: Collection[str]
     try:
         separator, above, names = _find_heading(text, required, optional)
     except ValueError:
-        decode_text(data)  # raises if another encoding is the cause
+        decode_text(data.strip(b"\0"))  # raises if another encoding is the cause
         raise
     rows = list(islice(_numbered_rows(text, separator), above + 1, None))
     rewrite = _NumberNormalizer(rows, separator)

@@ -70,7 +70,7 @@ def read_json(path: Path, file_kind: str) -> Any:
         raise ResultsError(f"{path} is not a regular file")  # reading a pipe would block
     data = read_file(path, f"{file_kind} of confman-tui", _MAX_FILE_BYTES)
     try:
-        return json.loads(decode_text(data))
+        return json.loads(decode_text(data.rstrip(b"\0")))  # zeros from a loss of power are no other encoding
     except NotUtf8Error as error:
         raise ResultsError(f"{path} {error}") from error
 

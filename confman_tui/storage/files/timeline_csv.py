@@ -9,10 +9,9 @@ from __future__ import annotations
 
 import contextlib
 import csv
-import io
-import shutil
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import TextIO
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
@@ -132,7 +131,7 @@ class TimelineWriter:
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
         self._first_row_start: float | None = None
-        self._stream: io.TextIOWrapper | None = None
+        self._stream: TextIO | None = None
         try:
             self._stream = self._partial_path.open("w+", encoding="utf-8", newline="")
         except OSError as error:
@@ -225,7 +224,7 @@ class TimelineWriter:
         try:
             self._stream.seek(0)
             with atomic_write(self.path) as file:
-                shutil.copyfileobj(self._stream.buffer, file)
+                file.writelines(self._stream.buffer)
         except OSError as error:
             self._abort_on_error(error)
             return None

@@ -51,6 +51,7 @@ def test_of_a_newer_version_what_is_understood_is_taken(folder):
     ("text", "why"),
     [
         ('{"kind": "scen', "is broken"),
+        ('{"kind": "scen\0\0\0', "is broken"),
         ("[]", "is not the file of a saved run"),
         ('{"kind": "war", "started": 1}', "is not the file of a saved run"),
         ('{"kind": "drill"}', "is not the file of a saved run"),
