@@ -204,21 +204,28 @@ class TimelineWriter:
             self._abort_on_error(error)
 
     def _abort_on_error(self, error: OSError) -> None:
-        self.write_error = f"{self.path} can't be written: {os_error_text(error)}"
+        self._stop_on_error(error)
         self.discard()
 
-    def discard(self) -> None:
+    def _stop_on_error(self, error: OSError) -> None:
+        self.write_error = f"{self.path} can't be written: {os_error_text(error)}"
+        self._close_stream()
+
+    def _close_stream(self) -> None:
         stream = self._stream
         self._stream = None
         with contextlib.suppress(OSError):
             if stream is not None:
                 stream.close()
+
+    def discard(self) -> None:
+        self._close_stream()
         with contextlib.suppress(OSError):
             self._partial_path.unlink()
 
     def close(self) -> Path | None:
         """Write the file and return its path; None after a write error or if already closed. The rows are read from
-        the open ``.part``, so it does not matter if somebody has removed that."""
+        the open ``.part``, so it does not matter if somebody has removed that. If they can't be copied, it stays."""
         if self._stream is None:
             return None
         try:
@@ -226,7 +233,7 @@ class TimelineWriter:
             with atomic_write(self.path) as file:
                 file.writelines(self._stream.buffer)
         except OSError as error:
-            self._abort_on_error(error)
+            self._stop_on_error(error)
             return None
         self.discard()
         return self.path

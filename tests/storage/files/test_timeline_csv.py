@@ -154,6 +154,16 @@ def test_a_full_disk_ends_the_timeline_but_not_the_run(tmp_path):
     assert path.read_text() == "earlier"
 
 
+def test_the_rows_stay_if_the_file_cannot_be_made_at_the_end(tmp_path):
+    path = tmp_path / "a_timeline.csv"
+    writer = TimelineWriter(path, result_samples.NODES)
+    writer.append_row(result_samples.sample())
+    path.mkdir()
+    assert writer.close() is None
+    assert "can't be written" in writer.write_error
+    assert len(_rows(tmp_path / "a_timeline.csv.part")) == 1
+
+
 def test_a_missing_folder_ends_the_timeline_but_not_the_run(tmp_path):
     writer = TimelineWriter(tmp_path / "gone" / "a_timeline.csv", result_samples.NODES)
     writer.append_row(result_samples.sample())
