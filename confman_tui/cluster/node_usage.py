@@ -19,7 +19,7 @@ class NodeUsage(msgspec.Struct, frozen=True):
     disk_bytes: int | None
     """The space allocated to the files in the node's folder, without its log; None if the folder is gone."""
     pid: int | None = None
-    """That of the node's main process, by which a restart is noticed; None if it has none, and in old recordings."""
+    """That of the node's main process, by which a restart is noticed; None if it has none, or if not recorded."""
 
 
 class LoggedSnapshot(msgspec.Struct, frozen=True):

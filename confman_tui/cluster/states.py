@@ -247,11 +247,12 @@ class NodeView:
     has_only_role: bool = False
     """Whether ``names_leader`` is assumed from the nodes' roles."""
     role_since: float | None = None
-    """When the node took the role that it last reported. Unlike ``since``, missed polls don't reset it."""
+    """When the node took the role that it last reported. Unlike ``since``, missed polls don't reset it. None if not
+    recorded."""
 
     @property
     def shown_since(self) -> float | None:
-        """The time that the user is shown beside the state. Recordings of older versions have only ``since``."""
+        """The time that the user is shown beside the state."""
         return self.role_since if self.role_since is not None and self.state in HEALTHY_STATES else self.since
 
     @property

@@ -18,7 +18,7 @@ _CAUSES_WITHOUT_REPLY = (Cause.REFUSED, Cause.TIMEOUT, Cause.RESET)
 
 
 class FailureGroup(msgspec.Struct, frozen=True):
-    """Requests that failed in the same way. Older saved runs know neither their node nor their times."""
+    """Requests that failed in the same way. Their node and times are None if not recorded."""
 
     cause: Cause
     node: str | None

@@ -70,7 +70,7 @@ class Slice(ShownPercentiles):
     writes_ok: int
     failed: Mapping[Cause, int]
     failed_after_ms: Mapping[Cause, int] = field(default_factory=dict)
-    """How long the slowest failed request of each cause waited; empty in older saved runs."""
+    """How long the slowest failed request of each cause waited; empty if not recorded."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,7 +153,7 @@ class SecondSample(ShownPercentiles):
     unsent: Mapping[LocalLimit, int] = field(default_factory=dict)
     """The number of requests that failed because this machine ran out of a resource, by resource."""
     slices: tuple[Slice, ...] = field(default=(), repr=False)
-    """The slices in which a request ended; empty if unknown, as in older saved runs."""
+    """The slices in which a request ended; empty if not recorded."""
     longest_failure_s: float = 0.0
     """The longest response time of a failed request, which tells when they were sent at the earliest."""
     stalled_count: int = 0
@@ -163,14 +163,14 @@ class SecondSample(ShownPercentiles):
     client_errors: tuple[ServerReply, ...] = ()
     """The other failures of this second, as in `RunOutcome.client_errors`."""
     by_node: Mapping[str, NodeSample] | None = None
-    """The nodes that had requests. None if saved by 0.7.0 or earlier."""
+    """The nodes that had requests. None if not recorded."""
     engine_wait: float | None = None
-    """The share of time in which the engine's thread was ready to run but had no core; None outside Linux, or if saved
-    by 0.8.0 or earlier."""
+    """The share of time in which the engine's thread was ready to run but had no core; None if not recorded, as
+    outside Linux."""
     start_up_share: float = 0.0
     """The share of this second that lies before a locustfile's first user."""
     stopped_at: float | None = None
-    """The end of the measured window; None while the load goes on, or if saved by 0.9.0 or earlier."""
+    """The end of the measured window; None while the load goes on, or if not recorded."""
     without_warmup: SecondSample | None = field(default=None, compare=False, repr=False)
     """Set if requests of the warm-up ended in this second of the measured window. None after `compacted`."""
     standstills: tuple[Period, ...] = ()

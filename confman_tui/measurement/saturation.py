@@ -14,7 +14,6 @@ that request says nothing about the cluster.
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -59,28 +58,12 @@ class GeneratorSample:
     """The longest delay of a timer on the session's loop, which polls and probes."""
     screen_lag_s: float | None
     """The longest delay of a timer on the TUI's loop; None when headless."""
-    engine_wait: float | None = None
-    """Only versions up to 0.8.0 saved it here: see `SecondSample.engine_wait`."""
     node_cpu: Mapping[str, float] = field(default_factory=dict)
     """CPU of each node's process (by base URL), in cores, where it runs on this machine and is known."""
     others_cpu: float | None = None
     """CPU of all other programs on this machine, in cores; None where it is not known."""
     usable_cpu: CpuUse | None = None
-    """None where it is not known, and in the events of earlier releases."""
-
-    @property
-    def machine(self) -> CpuUse | None:
-        nodes = sum(self.node_cpu.values())
-        return self.usable_cpu or CpuUse.of_all_cores(self.machine_cpu, self.program_cpu, nodes, self.others_cpu)
-
-
-_BOTTLENECK_BY_EARLY_REASON = {
-    "^other programs used": Bottleneck.OTHER_PROGRAMS,
-    "^the nodes filled": Bottleneck.NODES,
-    "waited for one|lag up to|ms late": Bottleneck.UNKNOWN,
-    "of a core|could not open a connection": Bottleneck.GENERATOR,
-}
-"""Releases up to 0.8.0 saved only the sentence. The first pattern that matches counts."""
+    """None where it is not known."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,21 +75,10 @@ class GeneratorBound:
     reason: str
     """What was measured, without a full stop."""
     advice: str
-    """What to try, without a full stop."""
+    """What to try, without a full stop; may be empty."""
     since: float | None = field(default=None, compare=False)
-    """When it began, in seconds since the epoch; None in results of early versions."""
-    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
-
-    def __post_init__(self) -> None:
-        if not self.bottleneck:
-            found = (cause for text, cause in _BOTTLENECK_BY_EARLY_REASON.items() if re.search(text, self.reason))
-            object.__setattr__(self, "bottleneck", next(found, Bottleneck.UNKNOWN))
-
-    @property
-    def fitting_advice(self) -> str:
-        """`advice`, unless an earlier release advised workers without evidence that they help."""
-        would_help = self.bottleneck is Bottleneck.GENERATOR and "all cores" not in self.reason
-        return self.advice if would_help or "--workers" not in self.advice else ""
+    """When it began, in seconds since the epoch; None if not recorded."""
+    bottleneck: Bottleneck = Bottleneck.UNKNOWN
 
 
 class GeneratorLimit(StrEnum):
@@ -145,11 +117,11 @@ class _SaturatedPeriod(msgspec.Struct):
     shares_process_with_tui: bool = False
 
     def add(self, sample: SecondSample, generator: GeneratorSample | None) -> None:
-        limit = exceeded_limit(sample, generator)
+        limit = exceeded_limit(sample)
         assert limit is not None
         seconds = sample.end - sample.start
         cpu = sample.engine_cpu
-        wait = _load_thread_wait(sample, generator)
+        wait = sample.engine_wait or 0.0
         if sample.worker_cpu and limit is not GeneratorLimit.MASTER:
             workers = {name: (used, sample.worker_wait.get(name, 0.0)) for name, used in sample.worker_cpu.items()}
             self.busy_workers |= {name for name, each in workers.items() if sum(each) > CPU_LIMIT}
@@ -157,7 +129,7 @@ class _SaturatedPeriod(msgspec.Struct):
             self.worst_worker = max(self.worst_worker, (cpu, wait), key=sum)
         self._add_weighted({limit: 1.0, f"{limit} cpu": cpu, f"{limit} wait": wait}, seconds)
         self.sums["total lag"] += sample.hub_lag_s
-        self.machine.add(None if generator is None else generator.machine, seconds)
+        self.machine.add(None if generator is None else generator.usable_cpu, seconds)
         self.unsent_requests.update(sample.unsent)
         self.worst_lag_s = max(self.worst_lag_s, sample.hub_lag_s)
         self.workers = max(self.workers, len(sample.worker_cpu))
@@ -242,29 +214,20 @@ def _format_cpu_use(prefix: str, cpu: float, wait_share: float) -> str:
     return used if cpu > CPU_LIMIT else f"{used} and waited for one {per_cent(wait_share)} of the time"
 
 
-def engine_cpu_wait(generator: GeneratorSample | None) -> float:
-    """Return the load thread's wait for a core as versions up to 0.8.0 saved it; 0 if unknown."""
-    return generator.engine_wait or 0.0 if generator is not None else 0.0
-
-
-def _load_thread_wait(sample: SecondSample, generator: GeneratorSample | None) -> float:
-    return engine_cpu_wait(generator) if sample.engine_wait is None else sample.engine_wait
-
-
-def exceeded_limit(sample: SecondSample, generator: GeneratorSample | None = None) -> GeneratorLimit | None:
+def exceeded_limit(sample: SecondSample) -> GeneratorLimit | None:
     """Return the first limit that a second exceeds (local limit, worker CPU, thread CPU, lag), or None."""
     if any(cause in LOCAL_CAUSES for cause in sample.failed):
         return GeneratorLimit.LOCAL_RESOURCE
     if any(cpu + sample.worker_wait.get(name, 0.0) > CPU_LIMIT for name, cpu in sample.worker_cpu.items()):
         return GeneratorLimit.WORKER
-    if sample.engine_cpu + _load_thread_wait(sample, generator) > CPU_LIMIT:
+    if sample.engine_cpu + (sample.engine_wait or 0.0) > CPU_LIMIT:
         return GeneratorLimit.MASTER if sample.worker_cpu else GeneratorLimit.THREAD
     return GeneratorLimit.LAG if sample.hub_lag_s > LAG_LIMIT_S else None
 
 
 def bottleneck_of_second(sample: SecondSample, generator: GeneratorSample | None) -> Bottleneck | None:
     """Return what limited the load in this second alone; None if nothing did."""
-    limit = exceeded_limit(sample, generator)
+    limit = exceeded_limit(sample)
     if limit is None or limit is GeneratorLimit.LOCAL_RESOURCE:
         return None if limit is None else Bottleneck.GENERATOR
     period = _SaturatedPeriod()
@@ -286,7 +249,7 @@ class GeneratorBoundDetector:
         """Add the next second. Return True once per saturated period, when it has just become long enough."""
         if sample.warmup:
             return False
-        if exceeded_limit(sample, generator) is None:
+        if exceeded_limit(sample) is None:
             self._end_period()
             return False
         counted = self._current_period.is_significant

@@ -14,7 +14,6 @@ _IN_SUMMARY = (
     events.SeriesEnded,
     events.VerificationEnded,
     events.RegistersRead,
-    events.ReadsJudged,
     events.CheckEnded,
     events.GeneratorLimitReached,
     events.ThresholdsChanged,

@@ -82,8 +82,6 @@ def election_progress_line(
             return _stall_line(election, now)
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", where_writes_stalled_text(election, names), Topic.CLUSTER, Level.WARNING)
-        case ElectionMeasured(election, explained=True):
-            return later_finding_line(election, names, now)
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election

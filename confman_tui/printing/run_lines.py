@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding
-from confman_tui.checks.reads.finding import format_stale_read, reads_finding
+from confman_tui.checks.reads.finding import format_stale_read
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
@@ -41,7 +41,6 @@ from confman_tui.session.events import (
     LateWritesFound,
     Level,
     RateChanged,
-    ReadsJudged,
     RegistersRead,
     RunDeferred,
     ScenarioEnded,
@@ -79,7 +78,7 @@ def run_event_line(event: Event, names: NodeNames, now: float) -> EventLine | No
             return _scenario_ended_line(result, names)
         case GeneratorLimitReached(scenario, at, bound):
             text = f"{scenario}: {generator_bound_text(bound)}"
-            tip = f"; try {bound.fitting_advice}" if bound.fitting_advice else ""
+            tip = f"; try {bound.advice}" if bound.advice else ""
             return EventLine(bound.since or at, "▲", text + tip, Topic.PROBLEMS, Level.WARNING)
         case ThresholdsChanged(scenario, at, broken=broken) if broken:
             text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"
@@ -213,8 +212,6 @@ def check_line(event: Event, names: NodeNames, now: float) -> EventLine | None:
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
             return EventLine(first.at, "◐", format_stale_read(first, names(first.node)), Topic.PROBLEMS, Level.WARNING)
-        case ReadsJudged(scenario, verdict):
-            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), names, now)
         case CheckEnded(scenario, finding):
             return _finding_event_line(scenario, finding, names, now)
         case _:

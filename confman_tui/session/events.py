@@ -10,7 +10,7 @@ from typing import Literal
 
 import msgspec
 
-from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
+from confman_tui.checks.reads.analysis import StaleRead
 from confman_tui.cluster.node_logs import LoggedError, LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import LoggedSnapshot, NodeUsage
 from confman_tui.elections.events import LoggedEvent, NewMessage, UnusualLine
@@ -287,8 +287,6 @@ class LateWritesFound(msgspec.Struct, frozen=True):
     scenario: str
     at: float
     keys: tuple[BrokenKey, ...]
-    is_amended: bool = False
-    """Whether `RunAmended` follows; in the runs that releases up to 0.6.0 saved, it does not."""
 
 
 class RunAmended(msgspec.Struct, frozen=True):
@@ -315,16 +313,6 @@ class CheckEnded:
 
     scenario: str
     finding: Finding
-
-
-@dataclass(frozen=True, slots=True)
-class ReadsJudged:
-    """The result of the stale-read check in runs saved by 0.2.0 and earlier; later versions emit `CheckEnded`."""
-
-    scenario: str
-    verdict: ReadsVerdict
-    strict: bool
-    """Whether reads that are not linearizable fail the run (``--check-reads strict``)."""
 
 
 class DrillRoundWaits(msgspec.Struct, frozen=True):
@@ -448,7 +436,6 @@ Event = (
     | RunAmended
     | RegistersRead
     | StreamsSampled
-    | ReadsJudged
     | CheckEnded
     | DrillRoundWaits
     | DrillRoundEnded

@@ -24,7 +24,6 @@ from confman_tui.results.number import duration, format_number
 from confman_tui.results.timeline.between_runs import (
     ElectionBetweenRuns,
     IncidentBetweenRuns,
-    MoreIncidents,
     OtherIncidents,
     OutageBetweenRuns,
     RecoveryBetweenRuns,
@@ -275,13 +274,6 @@ class RecoveryBetweenRunsWording(NoteWording[RecoveryBetweenRuns]):
     def sentence(self, found: RecoveryBetweenRuns, names: NodeNames) -> str:
         what = "recovered" if found.has_caught_up else "followed the leader again"
         return f"{nodes_text(found, names)} {what} after {found.seconds:.2f} s"
-
-
-class MoreIncidentsWording(NoteWording[MoreIncidents]):
-    label = "between runs"
-
-    def sentence(self, found: MoreIncidents, names: NodeNames) -> str:
-        return f"and {counted(found.count, 'earlier event')}"
 
 
 class OtherIncidentsWording(NoteWording[OtherIncidents]):

@@ -240,7 +240,7 @@ def watch_of(cluster: Any) -> Callable[[float, bool], None]:
         if not whole:
             return
         cpu = dict.fromkeys(NODES, 0.2)
-        cluster.generator_monitor.latest = GeneratorSample(at, 1.0, 0.7, 0.8, 0.001, None, 0.01, cpu)
+        cluster.generator_monitor.latest = GeneratorSample(at, 1.0, 0.7, 0.8, 0.001, None, cpu)
         for poll in range(POLLS_PER_S):
             for node in NODES:
                 sent = at - 1 + poll / POLLS_PER_S

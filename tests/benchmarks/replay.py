@@ -75,7 +75,7 @@ def hour(seconds: int, requests: int) -> Iterator[tuple[float, Event]]:
             yield at + (turn + 1) / turns, WritesAcknowledged(slots, at + (turn + 1) / turns)
         if alert and number % ELECTION_EVERY_S == 0:
             yield from election(at, leader, term)
-        watched = GeneratorSample(at + 1, 1.0, 0.5, 1.1, 0.001, 0.002, 0.0, dict.fromkeys(NODES, 0.2))
+        watched = GeneratorSample(at + 1, 1.0, 0.5, 1.1, 0.001, 0.002, dict.fromkeys(NODES, 0.2))
         yield at + 1, CpuUseSampled(watched)
         sample = replace(screen_story.sample(at, requests), latencies=shapes[number % len(shapes)])
         yield at + 1, SampleRecorded("write-10u", sample, NODES[leader], term, watched)

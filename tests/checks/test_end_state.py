@@ -13,7 +13,7 @@ from confman_tui.cluster.health.model import (
     Role,
 )
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.storage.runs.early_health import EarlyFinding
+from confman_tui.storage.files.quoted_finding import QuotedFinding
 from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support.health import URLS, view_of
 
@@ -76,7 +76,7 @@ def test_brief_failures_and_effects_of_injected_faults_are_not_reported():
 )
 def test_a_gray_failure_during_the_run_is_named_once(kind, lasts, expected):
     record = HealthRecord()
-    findings = (EarlyFinding(kind=kind, saved_text="text"),)
+    findings = (QuotedFinding(kind=kind, saved_text="text"),)
     record.add(ClusterHealth(1.0, (), findings))
     record.add(ClusterHealth(2.0, (), findings * lasts))
     assert [(said.word, statement_text(said)) for said in gray_failures(record)] == expected

@@ -17,9 +17,9 @@ from confman_tui.cluster.states import NodeState
 from confman_tui.session.event_log.event_codec import EventCodec, EventLineError
 from confman_tui.session.events import HealthChanged
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.files.health_event import FINDING_CLASSES
 from confman_tui.storage.files.health_json import health_finding_document
-from confman_tui.storage.runs.early_health import EarlyFinding
-from confman_tui.storage.runs.saved_health import FINDING_CLASSES
+from confman_tui.storage.files.quoted_finding import QuotedFinding
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from tests.support.health import URLS, view_of
 
@@ -103,7 +103,7 @@ def test_every_kind_has_a_sample():
 def test_a_saved_finding_is_the_same_and_its_sentence_alone_is_shown_alike(finding):
     fields = saved_fields(ClusterHealth(1.0, (), (finding,)))
     assert loaded(fields).findings == (finding,)
-    del fields["health"]["findings"][0]["data"]  # as versions up to 0.8.0 saved it
+    del fields["health"]["findings"][0]["data"]
     (early,) = loaded(fields).findings
     assert all_that_is_shown(early) == all_that_is_shown(finding)
 
@@ -114,7 +114,7 @@ def test_a_finding_whose_data_is_unknown_or_damaged_shows_its_saved_sentence(cha
     fields = saved_fields(ClusterHealth(1.0, (), (finding,)))
     fields["health"]["findings"][0]["data"] |= change
     (early,) = loaded(fields).findings
-    assert isinstance(early, EarlyFinding)
+    assert isinstance(early, QuotedFinding)
     assert all_that_is_shown(early) == all_that_is_shown(finding)
 
 
@@ -124,7 +124,7 @@ def test_damaged_health_is_a_damaged_line(fields):
         loaded(fields)
 
 
-def test_a_conflict_is_saved_with_its_sentence_as_earlier_versions_expect():
+def test_a_conflict_is_saved_with_its_sentence():
     finding = of_cluster.DataDiverged(diverged=A, others=("b",))
     member = MemberHealth("a", URLS[0], Role.LEADER, True, evidence=MemberEvidence(conflict=finding.kind))
     health = ClusterHealth(1.0, (member,), (finding,))

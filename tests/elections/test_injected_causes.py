@@ -6,7 +6,7 @@ from confman_tui.cluster.health.injected import with_injected_causes
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.runs.early_health import EarlyFinding
+from confman_tui.storage.files.quoted_finding import QuotedFinding
 
 ROLES = {"a": Role.LEADER, "b": Role.FOLLOWER, "c": Role.FOLLOWER, "d": Role.DOWN, "e": Role.DOWN}
 MEMBERS = tuple(MemberHealth(name, f"http://{name}", role, True) for name, role in ROLES.items())
@@ -32,7 +32,9 @@ def fault(kind, name, peer=""):
     ],
 )
 def test_only_what_a_fault_explains_loses_its_advice(problem, members, faults, is_ours):
-    finding = EarlyFinding(kind=problem, members=tuple(members), saved_text="text", system_advice="Check the firewall.")
+    finding = QuotedFinding(
+        kind=problem, members=tuple(members), saved_text="text", system_advice="Check the firewall."
+    )
     (shown,) = with_injected_causes(ClusterHealth(0.0, MEMBERS, (finding,)), faults).findings
     assert (shown.key, shown.text) == (finding.key, finding.text)
     assert ("injected" in shown.advice) is is_ours

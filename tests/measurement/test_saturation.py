@@ -17,7 +17,6 @@ from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import (
     LAG_LIMIT_S,
-    GeneratorBound,
     GeneratorBoundDetector,
     GeneratorLimit,
     GeneratorSample,
@@ -119,17 +118,8 @@ def test_a_worker_that_waits_for_a_core_is_over_its_limit_too():
 
 
 def test_a_seconds_own_wait_for_a_core_counts_as_using_it():
-    """The machine's reading can be a second old, and as recorded here would leave a saturated thread at 81 %."""
-    late = replace(WATCHED, engine_wait=0.269)
-    assert exceeded_limit(replace(IDLE, engine_cpu=0.538, engine_wait=0.46), late) is GeneratorLimit.THREAD
-    assert exceeded_limit(replace(IDLE, engine_cpu=0.7, engine_wait=0.0), late) is None
-
-
-def test_the_wait_counts_as_an_earlier_version_saved_it():
-    starved = replace(IDLE, engine_cpu=0.6)
-    assert exceeded_limit(starved, replace(WATCHED, engine_wait=0.35)) is GeneratorLimit.THREAD
-    assert exceeded_limit(starved, replace(WATCHED, engine_wait=0.25)) is None
-    assert exceeded_limit(starved, replace(WATCHED, engine_wait=None)) is None
+    assert exceeded_limit(replace(IDLE, engine_cpu=0.538, engine_wait=0.46)) is GeneratorLimit.THREAD
+    assert exceeded_limit(replace(IDLE, engine_cpu=0.7, engine_wait=0.0)) is None
 
 
 @pytest.mark.parametrize(
@@ -210,13 +200,13 @@ def test_less_load_never_makes_it_worse(samples):
     assert bound_s(samples) <= round(sum(s.end - s.start for s in samples))
 
 
-STARVED = replace(IDLE, engine_cpu=0.4)
+STARVED = replace(IDLE, engine_cpu=0.4, engine_wait=0.58)
 GENERATOR = Bottleneck.GENERATOR
 UNKNOWN = Bottleneck.UNKNOWN
 
 
-def on(machine, watched=WATCHED, **changes):
-    return replace(watched, usable_cpu=machine, **changes)
+def on(machine, watched=WATCHED):
+    return replace(watched, usable_cpu=machine)
 
 
 @pytest.mark.parametrize(
@@ -226,12 +216,12 @@ def on(machine, watched=WATCHED, **changes):
         (BUSY, on(PROGRAM_FILLS), GENERATOR, "a machine with a free core"),
         (BUSY, on(OTHERS_FILL), GENERATOR, "a machine with a free core"),
         (BUSY, None, GENERATOR, "a machine with a free core"),
-        (STARVED, on(OTHERS_FILL, engine_wait=0.58), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
-        (STARVED, on(NODES_FILL, engine_wait=0.58), Bottleneck.NODES, "more cores or other machines for the nodes"),
-        (STARVED, on(QUOTA_USED_UP, engine_wait=0.58), Bottleneck.CPU_QUOTA, "a higher CPU limit"),
-        (STARVED, on(NODES_HIDDEN, engine_wait=0.58), UNKNOWN, "a dedicated machine"),
-        (STARVED, on(CORES_FREE, engine_wait=0.58), UNKNOWN, "a dedicated machine"),
-        (STARVED, on(PROGRAM_FILLS, engine_wait=0.58), GENERATOR, "a machine with a free core"),
+        (STARVED, on(OTHERS_FILL), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
+        (STARVED, on(NODES_FILL), Bottleneck.NODES, "more cores or other machines for the nodes"),
+        (STARVED, on(QUOTA_USED_UP), Bottleneck.CPU_QUOTA, "a higher CPU limit"),
+        (STARVED, on(NODES_HIDDEN), UNKNOWN, "a dedicated machine"),
+        (STARVED, on(CORES_FREE), UNKNOWN, "a dedicated machine"),
+        (STARVED, on(PROGRAM_FILLS), GENERATOR, "a machine with a free core"),
         (LATE, on(OTHERS_FILL), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
         (LATE, on(OTHERS_FILL, ON_SCREEN), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
         (LATE, on(CpuUse(2.0, 0.3, 0.2, 5.5)), UNKNOWN, "a dedicated machine"),
@@ -281,21 +271,6 @@ def test_this_machine_says_nothing_about_remote_workers():
 def test_a_locustfile_that_sets_its_users_is_not_advised_to_use_workers():
     seconds = run_of(*[replace(IDLE, worker_cpu={"a": 0.99})] * 4, watched=on(CORES_FREE))
     assert "--workers" not in bound_of(seconds, replace(PLAN, workers=1, file_sets_users=True)).advice
-
-
-@pytest.mark.parametrize(
-    ("reason", "bottleneck", "keeps_advice"),
-    [
-        ("the load thread used 97 % of a core", GENERATOR, True),
-        ("the load thread used 97 % of a core, all cores 99 % busy", GENERATOR, False),
-        ("other programs used 1.5 cores: the load's loop was up to 57 ms late", Bottleneck.OTHER_PROGRAMS, False),
-        ("the nodes filled the machine with 1.5 cores: event-loop lag up to 45 ms", Bottleneck.NODES, False),
-        ("the load thread used 40 % of a core and waited for one 58 % of the time", UNKNOWN, False),
-    ],
-)
-def test_a_finding_of_an_earlier_release_gets_its_bottleneck(reason, bottleneck, keeps_advice):
-    bound = GeneratorBound(3, reason, "--workers 1")
-    assert (bound.bottleneck, bool(bound.fitting_advice)) == (bottleneck, keeps_advice)
 
 
 def test_the_reason_is_what_lasted_longest():

@@ -4,18 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.health.model import ClusterHealth, Problem
 from confman_tui.core.errors import Bottleneck
 from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis
 from confman_tui.elections.election import ElectionCause
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.run_pages import scenarios_page
-from confman_tui.printing.status import status_text
-from confman_tui.results.timeline.cluster_events import HealthChanged
 from confman_tui.results.timeline.incident_text import election_cause_text, outage_text
-from confman_tui.storage.files.health_json import health_document
-from confman_tui.storage.runs.early_health import EarlyFinding, with_timeouts_marked
 from tests.support import result_samples
 from tests.support.result_samples import outages_from_elections
 
@@ -31,15 +26,6 @@ def test_a_leader_is_gone_only_if_it_was_seen_down(cause, label):
     (outage,) = outages_from_elections([election])
     assert outage.cause == "node gone: why"
     assert "gone" not in outage_text(outage)
-
-
-@pytest.mark.parametrize(("error", "state"), [("timed out", "unresponsive"), ("connection refused", "down")])
-def test_saved_health_tells_people_of_a_timeout_and_keeps_its_json(error, state):
-    finding = EarlyFinding(kind=Problem.MEMBER_DOWN, members=("a",), saved_text=f"a is down ({error})")
-    saved = ClusterHealth(0.0, (), (finding,))
-    health = with_timeouts_marked(HealthChanged(saved)).health
-    assert f"a is {state} ({error})" in status_text(health, 100)
-    assert health_document(health) == health_document(saved)
 
 
 def page_with(busy=0.99, nodes=1.6, program=0.3, others=0.1, bound=None):

@@ -8,7 +8,7 @@ from confman_tui.checks.claim import ClaimLost
 from confman_tui.checks.durability.finding import WritesReadBack
 from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.clients.shown_names import NO_NAMES
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, Bottleneck, Reason
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
@@ -31,7 +31,9 @@ from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.result_samples import NODES, START, election, outages_from_elections, outcome, result
 
 KILL = RunFault(FaultKind.KILL, NODES[0], 5.0, "drill")
-BOUND = GeneratorBound(5, "the load thread used 99 % of a core", "--workers 1 or more, or fewer users")
+BOUND = GeneratorBound(
+    5, "the load thread used 99 % of a core", "--workers 1 or more, or fewer users", bottleneck=Bottleneck.GENERATOR
+)
 
 
 def calm(**changes):

@@ -10,7 +10,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
-from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_UNAVAILABLE, Bottleneck, ExitReason
 from confman_tui.faults.statements import DownAgain
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.statement import Quote
@@ -40,7 +40,9 @@ ESCAPE = re.compile(r"\x1b\[[\d;]*m")
 SLOW = ThresholdOutcome("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 VERIFIED = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 OUTCOME = result_samples.outcome(requests=1320, failures=0, failures_by_cause={}, client_stall_s=0.05)
-BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
+BOUND = GeneratorBound(
+    12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users", bottleneck=Bottleneck.GENERATOR
+)
 
 
 def shown(*results, reasons=(), width=100):
@@ -94,7 +96,14 @@ def test_the_overview_fits_and_keeps_every_tile(width):
         ({"outcome": outcome(stopped_early=True), "note": "stopped early"}, "stopped early, after"),
         ({"outcome": outcome(invalid="a worker left")}, "a worker left"),
         ({"findings": (unsaved_file_finding("the disk is full"),)}, "the disk is full"),
-        ({"generator_bound": GeneratorBound(5, "it used 97 % of a core", "--workers 2")}, "try --workers 2"),
+        (
+            {
+                "generator_bound": GeneratorBound(
+                    5, "it used 97 % of a core", "--workers 2", bottleneck=Bottleneck.GENERATOR
+                )
+            },
+            "try --workers 2",
+        ),
         ({"verification": replace(result().verification, lost=3)}, "3 acknowledged writes lost"),
         ({"verification": None}, "writes not verified"),
         ({"findings": (Finding("memory", FindingStatus.WARNING, "grew by 2 GB"),)}, "grew by 2 GB"),

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, ExitReason, exit_code_of
+from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, Bottleneck, ExitReason, exit_code_of
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
@@ -20,7 +20,10 @@ LOST = result_samples.result(verification=replace(KEPT, lost=1))
 INVALID = result_samples.result(verification=None, outcome=result_samples.outcome(invalid="worker-1 ended by signal 9"))
 FAILED = result_samples.result(verification=None, outcome=result_samples.outcome(requests=4, failures=4))
 LIMITED = result_samples.result(
-    verification=KEPT, generator_bound=GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
+    verification=KEPT,
+    generator_bound=GeneratorBound(
+        3, "the load thread used 97 % of a core", "--workers 1 or more", bottleneck=Bottleneck.GENERATOR
+    ),
 )
 
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.commands.results_only import results_only
+from confman_tui.core.errors import Bottleneck
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.presentation.tables.table import MAX_TABLE_WIDTH
@@ -18,7 +19,9 @@ from confman_tui.storage.runs.result_files import read_summary
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 
-BOUND = GeneratorBound(12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users")
+BOUND = GeneratorBound(
+    12, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users", bottleneck=Bottleneck.GENERATOR
+)
 USE = GeneratorUse(
     gauges={
         "engine_cpu": MeanAndMax(0.9512, 0.97),

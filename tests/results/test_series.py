@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.commands.results_only import results_only
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import Bottleneck, UsageError
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.tables.series_table import text_bar
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
@@ -105,7 +105,7 @@ def test_two_points_have_no_knee_and_nothing_is_said_of_their_shape():
 
 def test_steps_that_the_generator_limited_make_no_knee():
     series = result_samples.user_series({1: 100, 10: 990, 20: 1000, 50: 1010})
-    bound = GeneratorBound(4, "the load thread used 97 % of a core", "fewer users")
+    bound = GeneratorBound(4, "the load thread used 97 % of a core", "fewer users", bottleneck=Bottleneck.GENERATOR)
     points = [
         point if point.value < 20 else replace(point, results=(replace(point.results[0], generator_bound=bound),))
         for point in series.points

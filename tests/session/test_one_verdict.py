@@ -22,7 +22,7 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.commands.report_files import HTML, JUNIT, MARKDOWN, render_pages, report_text
 from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core import errors
-from confman_tui.core.errors import EXIT_CODES, ExitReason, Reason
+from confman_tui.core.errors import EXIT_CODES, Bottleneck, ExitReason, Reason
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -54,7 +54,7 @@ simulated = pytest.mark.usefixtures("simulation", "few_keys", "slow_polls")
 RESULTS = Path("results")
 FILES = {HTML: "all.html", MARKDOWN: "all.md", JUNIT: "all.xml"}
 SLOW = ThresholdOutcome("write.p(99)<1ms", ThresholdState.FAILED, Unit.MICROSECONDS, 1000, 110_400)
-BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
+BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more", bottleneck=Bottleneck.GENERATOR)
 CRASH = crashes_finding([EndedNode(NODES[0], "", "", cause="a bad log")], 3, launched=True)
 UNREAD = RejectedWritesUnread(unread=2, of=3)
 

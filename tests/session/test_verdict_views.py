@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.core.errors import EXIT_CODES, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.core.errors import EXIT_CODES, EXIT_UNAVAILABLE, Bottleneck, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
@@ -24,7 +24,7 @@ from tests.support.verdict_views import said_by_all
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 GOOD = result_samples.result(verification=KEPT)
-BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
+BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more", bottleneck=Bottleneck.GENERATOR)
 BROKEN = ThresholdOutcome("write.p(99)<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
 UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=True)
 UNWRITTEN = unsaved_file_finding("the disk is full")

@@ -10,6 +10,7 @@ from hdrh.histogram import HdrHistogram
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
+from confman_tui.core.errors import Bottleneck
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
@@ -253,9 +254,9 @@ def saturated_run(base: float) -> Iterator[tuple[float, Event]]:
     for second in range(1, 9):
         at = begun + second
         cpu = {node: 0.21 + 0.17 * index for index, node in enumerate(NODES)}
-        watched = GeneratorSample(at, 1.0, 0.74, 1.2, 0.001, 0.002, 0.0, cpu)
+        watched = GeneratorSample(at, 1.0, 0.74, 1.2, 0.001, 0.002, cpu)
         busy = replace(sample(at - 1, 9000), engine_cpu=0.97 if second > 2 else 0.88)
-        bound = GeneratorBound(second - 2, reason, advice) if second >= 5 else None
+        bound = GeneratorBound(second - 2, reason, advice, bottleneck=Bottleneck.GENERATOR) if second >= 5 else None
         yield at, CpuUseSampled(watched)
         yield at, ClusterChanged(view(at), 0.0005, news=False)
         if bound is not None and second == 5:

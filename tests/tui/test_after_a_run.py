@@ -93,7 +93,7 @@ async def test_a_late_phantom_changes_the_verdict_and_the_row(tmp_path):
         await after(board, 60.0)
         late = BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM, {screen_story.NODES[0]: "a refused value"})
         amended = amended_by_late_writes(board.app.state.last_result, [late])
-        await board.emit(RunAmended(amended), LateWritesFound("write-10u", board.clock.now, (late,), is_amended=True))
+        await board.emit(RunAmended(amended), LateWritesFound("write-10u", board.clock.now, (late,)))
         text = board.text()
         assert "✗ write-10u failed (1 rejected write present)" in text
         assert "1 rejected write is present, applied late: bench-small-000/key-a" in board.app.state.log.lines[-1].text

@@ -24,7 +24,7 @@ from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 REASON, ADVICE = "the load thread used 97 % of a core", "--workers 1 or more, or fewer users"
-BOUND = GeneratorBound(5, REASON, ADVICE)
+BOUND = GeneratorBound(5, REASON, ADVICE, bottleneck=Bottleneck.GENERATOR)
 USE = GeneratorUse(
     {
         "engine_cpu": MeanAndMax(0.951, 0.972),
@@ -39,7 +39,7 @@ USE = GeneratorUse(
 def watched(at, **changes):
     """A reading in which each node takes another share of a core."""
     cpu = {node: 0.12 * (1 + index) for index, node in enumerate(screen_story.NODES)}
-    base = GeneratorSample(at, 1.0, 0.6, 1.2, 0.001, 0.001, 0.0, cpu)
+    base = GeneratorSample(at, 1.0, 0.6, 1.2, 0.001, 0.001, cpu)
     return replace(base, **changes)  # type: ignore[arg-type]
 
 
@@ -96,7 +96,7 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
         await board.emit(second(now, engine_cpu=0.2, worker_cpu={"w1": 0.99, "w2": 0.1}))
         assert "● load generator at its limit  cpu 99 %" in board.lines()[0]
         await board.emit(
-            CpuUseSampled(watched(now, engine_wait=0.5, usable_cpu=OTHERS_FILL)), second(now, engine_cpu=0.45)
+            CpuUseSampled(watched(now, usable_cpu=OTHERS_FILL)), second(now, engine_cpu=0.45, engine_wait=0.5)
         )
         assert "● this machine is busy  no free core" in board.lines()[0]
         await board.emit(CpuUseSampled(watched(now, usable_cpu=NODES_FILL)), second(now))

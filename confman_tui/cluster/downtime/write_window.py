@@ -121,7 +121,7 @@ class WriteWindow:
     start_bounds: tuple[float, float] | None = None
     end_bounds: tuple[float, float] | None = None
     """The (earliest, latest) time at which writes became impossible, and possible again. Without an ``end``, the second
-    is when the attempts ceased, if they have. Early versions recorded neither."""
+    is when the attempts ceased, if they have. None if not recorded."""
     parts: tuple[DowntimePart, ...] = ()
     """Its causes in their order, while ``reason`` describes only how it ended. Empty if they are not known."""
     unobserved_s: float = 0.0

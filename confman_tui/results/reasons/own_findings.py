@@ -105,7 +105,7 @@ def _generator_findings(run: ScenarioResult) -> Iterator[Finding]:
     if bound is None:
         return
     statement = GeneratorWasLimit(
-        why=bound.reason, seconds=bound.seconds, advice=bound.fitting_advice, bottleneck=bound.bottleneck
+        why=bound.reason, seconds=bound.seconds, advice=bound.advice, bottleneck=bound.bottleneck
     )
     code = EXIT_GENERATOR_BOUND if run.strict else EXIT_OK
     yield Finding.of_statement(code, statement).with_bottleneck(bound.bottleneck)

@@ -235,8 +235,8 @@ def _bottleneck_and_remedy(result: ScenarioResult) -> tuple[Bottleneck, str]:
 
     bound = result.generator_bound
     # The run's own advice comes first, because it takes into account the workers' machines and what ran out.
-    if bound is not None and bound.fitting_advice:
-        return bound.bottleneck, bound.fitting_advice.removesuffix(f", or {LOWER_RATE}")
+    if bound is not None and bound.advice:
+        return bound.bottleneck, bound.advice.removesuffix(f", or {LOWER_RATE}")
     if bound is not None and bound.bottleneck is not worst.bottleneck:
         return bound.bottleneck, REMEDIES[bound.bottleneck]
     return worst.bottleneck, worst.remedy(workers)

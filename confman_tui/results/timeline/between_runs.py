@@ -61,13 +61,6 @@ class RestartBetweenRuns(Note, frozen=True):
     away_s: float
 
 
-class MoreIncidents(Note, frozen=True):
-    """Counts earlier incidents that are not listed. Only versions up to 0.8.0 save it."""
-
-    kind = "more_incidents"
-    count: int
-
-
 class OtherIncidents(Note, frozen=True):
     kind = "other_incidents"
     count: int

@@ -52,8 +52,6 @@ class ElectionMeasured:
     """An election was measured. Emitted again when throughput regains 90 % of its earlier rate, or more is known."""
 
     election: Election
-    explained: bool = False
-    """Whether this is an update that only adds evidence for the cause. Only versions up to 0.8.0 saved such."""
     freed: bool = False
     """Whether this is an update that only adds `Election.stuck_writes`, the count of stalled writes."""
     stall_ended: bool = False

@@ -200,7 +200,7 @@ def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames = N
 
 
 def outage_cause(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
-    """Return what began the outage. Early versions saved a later fault too, and ``cause`` may be a later election's."""
+    """Return what began the outage: neither a fault nor an election that came only in its course."""
     if outage.fault is not None:
         return "" if outage.began_before(outage.fault.at) else fault_text(outage.fault, name_of)
     if len(outage.parts) > 1 and outage.parts[0].had_leader:

@@ -150,5 +150,4 @@ class WaitLog:
 
 
 def _longest_wait_s(sample: SecondSample | SlicedSecond) -> float:
-    """Return the sample's client stall or, in runs saved without one, the age of its oldest request."""
-    return sample.oldest_in_flight_s if sample.client_stall_s is None else sample.client_stall_s
+    return sample.client_stall_s or 0.0

@@ -16,7 +16,7 @@ from confman_tui.session.events import Event, HealthChanged, SampleRecorded
 from confman_tui.storage.files.event_lines import EventLineError as EventLineError
 from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError
 from confman_tui.storage.files.event_lines import saved_name
-from confman_tui.storage.runs.saved_health import HealthAwareDecoder, saved_health
+from confman_tui.storage.files.health_event import HealthAwareDecoder, saved_health
 
 EVENT_TYPES: Mapping[str, type[Event]] = {saved_name(kind): kind for kind in get_args(Event)}
 

@@ -164,7 +164,7 @@ class FreshRun:
         if isinstance(event, NodesSampled):
             self.node_log.extend(line for line in event.lines if line.is_error_or_marked)
         elif isinstance(event, CpuUseSampled):
-            self._machine.add(event.sample.machine, event.sample.seconds)
+            self._machine.add(event.sample.usable_cpu, event.sample.seconds)
         if self._nodes is not None:  # no event comes while they start
             self._nodes.results_folder = self._folder
         self._note_crashes()

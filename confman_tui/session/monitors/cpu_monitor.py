@@ -262,7 +262,7 @@ class GeneratorMonitor:
         await cancel_and_wait([self._task])
 
     def machine(self) -> CpuUse | None:
-        return None if self.latest is None else self.latest.machine
+        return None if self.latest is None else self.latest.usable_cpu
 
     def report_tui_lag(self, seconds: float) -> None:
         """Record the TUI's event-loop lag. Thread-safe; called about once a second."""

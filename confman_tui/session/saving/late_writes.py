@@ -171,7 +171,7 @@ class LateWriteCheck:
         session = self._session
         run = self._runs[name]
         keys = reading.phantoms_by_run[name]
-        session.emit(LateWritesFound(run.name, session.clock(), tuple(keys), is_amended=True))
+        session.emit(LateWritesFound(run.name, session.clock(), tuple(keys)))
         if (result := self._result_of(run)) is None:
             text = late_phantoms_text(run.name, keys)
             session.tree.add_finding(Finding.of_reason(EXIT_DATA_LOSS, Reason.LATE_PHANTOMS, text))

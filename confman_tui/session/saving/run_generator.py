@@ -29,7 +29,7 @@ class RunGenerator:
         """Return the limit if the generator has reached one with this second. Only a run's first one is an event."""
         is_first_limit = self.limit.verdict is None
         self.use.add(sample, cpu_sample)
-        if self._standstills.is_only_limit(sample, cpu_sample):
+        if self._standstills.is_only_limit(sample):
             return None
         has_reached_limit = self.limit.add(sample, cpu_sample)
         if not has_reached_limit:

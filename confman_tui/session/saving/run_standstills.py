@@ -10,7 +10,7 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.periods import Period
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
-from confman_tui.measurement.saturation import GeneratorLimit, GeneratorSample, exceeded_limit
+from confman_tui.measurement.saturation import GeneratorLimit, exceeded_limit
 from confman_tui.results.standstills import StandstillEffect, StandstillLog, unobserved_load
 from confman_tui.results.timeline.incident_text import unobserved_text
 from confman_tui.session.events import Level, NoticeGiven, Sink
@@ -45,12 +45,12 @@ class RunStandstills:
         if not self._is_locustfile:  # whose downtime only the probe measures
             self._writes.record_load_standstill(standstill)
 
-    def is_only_limit(self, sample: SecondSample, generator: GeneratorSample | None) -> bool:
+    def is_only_limit(self, sample: SecondSample) -> bool:
         """Return whether the load lagged in this second without lacking CPU, because it stood still. A locustfile can
         do that to itself, with calls that block."""
         if not sample.standstills or self._is_locustfile:
             return False
-        return exceeded_limit(sample, generator) is GeneratorLimit.LAG
+        return exceeded_limit(sample) is GeneratorLimit.LAG
 
     def added_to(self, intervals: Iterable[Unobserved], start: float, end: float) -> tuple[Unobserved, ...]:
         """Return the intervals of the polls and the standstills of this period, oldest first."""

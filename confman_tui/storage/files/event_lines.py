@@ -13,7 +13,7 @@ import msgspec
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 
 FORMAT_VERSION = 1
-"""Increased only when older programs would misread the lines, not when events or fields are added."""
+"""Increased only when the lines change their meaning, not when events or fields are added."""
 GZIP_WBITS = 31
 MAX_FILE_BYTES = 1 << 29
 MAX_UNPACKED_BYTES = 1 << 31
@@ -43,6 +43,10 @@ class RawEventLine(NamedTuple):
     at: float
     name: str
     fields: msgspec.Raw
+
+    @classmethod
+    def of_fields(cls, at: float, name: str, fields: object) -> RawEventLine:
+        return cls(at, name, msgspec.Raw(msgspec.json.encode(fields)))
 
 
 class EventLogHeader(msgspec.Struct):

@@ -14,13 +14,13 @@ from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.storage.files.health_event import HealthAwareDecoder
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
 from confman_tui.storage.migrations.events import UpgradedEventLines
 from confman_tui.storage.migrations.from_events.completion import Completion
 from confman_tui.storage.migrations.from_events.timeline import with_stall_and_stuck_nodes
 from confman_tui.storage.runs.run_store import StoredRun
-from confman_tui.storage.runs.saved_health import HealthAwareDecoder
 
 _MAX_SLICED_SECONDS = 1_000
 """The report of a longer run draws whole seconds."""

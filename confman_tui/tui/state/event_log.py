@@ -31,7 +31,6 @@ from confman_tui.session.events import (
     Level,
     NoticeGiven,
     PhaseChanged,
-    ReadsJudged,
     RunDeferred,
     TimeNotObserved,
     VerificationEnded,
@@ -284,7 +283,7 @@ def log_line_for(event: Event, names: NodeNames, logged_elections: Collection[fl
         fault=event.fault if isinstance(event, FaultCaused) else None,
         titles=tuple(map(clean, event_titles(event, names))),
         raised_findings=tuple(health_lines.logged_health_changes(event)[0]) if isinstance(event, HealthChanged) else (),
-        is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
+        is_routine=isinstance(event, CheckEnded | VerificationEnded) and line.level is Level.INFO,
         may_be_of_restart=_may_be_of_restart(event),
     )
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding
-from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.model import HealthFinding, Problem
@@ -168,8 +167,6 @@ def _check_titles(event: events.Event, names: NodeNames) -> Titles:
             return _of_scenario(scenario, _finding_title(finding))
         case events.VerificationEnded(scenario, result):
             return _of_scenario(scenario, _finding_title(durability_finding(result)) or _read_back_title(result))
-        case events.ReadsJudged(scenario, verdict):
-            return _of_scenario(scenario, _finding_title(reads_finding(verdict, strict=event.strict)))
         case events.LateWritesFound(scenario):
             return _of_scenario(scenario, "rejected writes applied")
         case events.RegistersRead(first=first) if first is not None:

@@ -108,7 +108,7 @@ def folded_rows(
     neither hidden as a frame nor folded. A count is only a lower bound in three cases:
 
     - Repeats were left out of the log. Those may differ in their numbers, so it is unknown which row lacks them.
-    - The log ``has_gaps``, and is from an old recording, which does not say what was left out.
+    - The log ``has_gaps``, and the lines have no `NodeLogLine.message_id` to tell what was left out.
     - The log ``lacks_start``, and the repeats may have begun before it.
     """
     groups: list[list[_Message]] = []

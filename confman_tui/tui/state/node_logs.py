@@ -21,7 +21,7 @@ MAX_EVENT_LINES = 5000
 @dataclass(frozen=True, slots=True)
 class OwnLogsState:
     sources: tuple[LogSource, ...] = ()
-    """Empty for a demo or launched cluster, and in a recording of 0.8.0 or earlier."""
+    """Empty for a demo or launched cluster, or if not recorded."""
     saves_lines: bool = False
     announced: frozenset[str] = frozenset()
     """The nodes of which the event log has said that their logs are followed."""

@@ -10,13 +10,7 @@ from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
-_EventOfARun = (
-    events.CheckEnded
-    | events.GeneratorLimitReached
-    | events.ReadsJudged
-    | events.ThresholdsChanged
-    | events.VerificationEnded
-)
+_EventOfARun = events.CheckEnded | events.GeneratorLimitReached | events.ThresholdsChanged | events.VerificationEnded
 
 
 def distinct_name(row: Row, state: UiState) -> str:

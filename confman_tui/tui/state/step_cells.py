@@ -42,7 +42,7 @@ _SHOWN_BEFORE_FAULT_S = 2.0
 
 
 def run_columns(kind: SeriesKind | None) -> tuple[StepColumn, ...]:
-    """Return the columns of a series. Recordings up to 0.7.0 do not say at its start what it varies."""
+    """Return the columns of a series. If its ``kind`` was not recorded, there is one for all that a series can vary."""
     varied = [StepColumn(title, 4) for title in dict.fromkeys(_VARIED_TITLES.values())]
     if kind is not None:
         varied = [StepColumn(_VARIED_TITLES[kind])]

@@ -23,7 +23,6 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import followed_logs_text
 from confman_tui.printing.event_line import Topic
 from confman_tui.results.model import RunSeries, ScenarioResult
-from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
@@ -43,7 +42,6 @@ from confman_tui.session.events import (
     FaultCaused,
     GeneratorLimitReached,
     HealthChanged,
-    LateWritesFound,
     LeftoversFound,
     Level,
     LogSourcesChanged,
@@ -288,9 +286,6 @@ def _apply_result_event(state: UiState, event: Event) -> None:
     match event:
         case RunAmended(run):
             _replace_run(state, run)
-        case LateWritesFound(name, keys=keys, is_amended=False) if state.last_result and state.last_result.name == name:
-            # This replays a run of release 0.6.0 or earlier, in which no `RunAmended` follows the event.
-            _replace_run(state, amended_by_late_writes(state.last_result, keys))
         case DrillRoundWaits(why):
             state.why_round_waits = why
         case DrillRoundEnded(ended_round):

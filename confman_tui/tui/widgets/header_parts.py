@@ -411,15 +411,15 @@ def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
             replace(badge, rank=PartRank.SECONDARY),
             Part(clean(limit.reason, 160), theme.warn, rank=PartRank.FINE_DETAIL, short=_overload_reason(frame)),
         ]
-        if limit.fitting_advice:
-            parts.append(Part(f"try {clean(limit.fitting_advice, 80)}", f"bold {theme.warn}", rank=PartRank.HINT))
+        if limit.advice:
+            parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {theme.warn}", rank=PartRank.HINT))
         return parts
     if sample is not None and (bottleneck := bottleneck_of_second(sample, used)) is not None:
         return [
             Part(f"● {bottleneck.label}", theme.warn, rank=PartRank.CONTEXT),
             Part(_overload_reason(frame), theme.warn, rank=PartRank.FINE_DETAIL),
         ]
-    machine = None if sample is None or used is None else used.machine
+    machine = None if sample is None or used is None else used.usable_cpu
     if machine is not None and machine.filled_by is not None:
         return [
             Part(f"● {machine.filled_by.label}", theme.warn, rank=PartRank.CONTEXT),
@@ -455,7 +455,7 @@ def _overload_reason(frame: Frame) -> str:
     sample = frame.state.sample
     if sample is None:
         return ""
-    if exceeded_limit(sample, frame.state.generator_sample) is GeneratorLimit.LAG:
+    if exceeded_limit(sample) is GeneratorLimit.LAG:
         return f"event-loop lag {sample.hub_lag_s * 1000:.0f} ms"
     cpu = _busiest_cpu(sample)
     return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"

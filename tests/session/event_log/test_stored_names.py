@@ -1,4 +1,4 @@
-"""Class and field names of events are stored in ``events.ndjson.gz``, so renaming one would break saved runs."""
+"""Class and field names of events are stored in ``events.ndjson.gz``, so renaming one needs a migration."""
 
 from pathlib import Path
 
@@ -6,7 +6,7 @@ from msgspec import inspect
 
 from confman_tui.cluster.health.model import HealthFinding
 from confman_tui.session.event_log.event_codec import EVENT_TYPES
-from confman_tui.storage.runs.early_health import WordedFinding
+from confman_tui.storage.files.quoted_finding import WordedFinding
 
 PINNED = Path(__file__).parents[2] / "data/stored/event-fields.txt"
 

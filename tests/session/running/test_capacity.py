@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
@@ -97,7 +98,11 @@ def trial_result(outcome=None, **changes):
         ({}, {"duration_s": 16.8}, SUSTAINED, ""),
         (
             {"not_started": 300},
-            {"generator_bound": GeneratorBound(5, "it used 97 % of a core", "--workers 2, or a lower --rate")},
+            {
+                "generator_bound": GeneratorBound(
+                    5, "it used 97 % of a core", "--workers 2, or a lower --rate", bottleneck=Bottleneck.GENERATOR
+                )
+            },
             GENERATOR,
             "load generator at its limit: try --workers 2",
         ),

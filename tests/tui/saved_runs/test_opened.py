@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.measurement.failure_causes import Cause, ServerReply
 from confman_tui.measurement.saturation import GeneratorBound
@@ -94,7 +95,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(tmp_path):
 
 
 async def test_enter_opens_the_proof_of_a_warning_and_then_closes_the_result(tmp_path):
-    bound = GeneratorBound(3, "the load thread used 97 % of a core", "fewer users")
+    bound = GeneratorBound(3, "the load thread used 97 % of a core", "fewer users", bottleneck=Bottleneck.GENERATOR)
     screen_runs.keep(tmp_path, replace(screen_runs.result(started=START + 46), generator_bound=bound), story(46))
     async with open_screen(tmp_path) as board:
         screen = await open_first(board)

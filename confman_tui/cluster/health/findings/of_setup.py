@@ -36,7 +36,7 @@ class UnidentifiedNonVoters(SetupWarning, frozen=True, kw_only=True):
     voters: int
     total: int
     listed: int | None = None
-    """How many members the cluster lists; None in older runs."""
+    """How many members the cluster lists; None if not recorded."""
 
     @property
     def has_non_members(self) -> bool:

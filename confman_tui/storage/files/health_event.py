@@ -8,12 +8,11 @@ from typing import Any, Final
 
 import msgspec
 
-from confman_tui.clients.poll_kind import TIMED_OUT
 from confman_tui.cluster.health.findings import of_cluster, of_members, of_setup, of_unobserved
 from confman_tui.cluster.health.model import HealthFinding
 from confman_tui.results.timeline.observed_events import HealthChanged
 from confman_tui.storage.files.event_lines import EventLineError, LineDecoder
-from confman_tui.storage.runs.early_health import WordedFinding, early_finding, with_timeouts_marked
+from confman_tui.storage.files.quoted_finding import WordedFinding, quoted_finding
 
 FINDING_CLASSES: Final = {
     name: value
@@ -41,12 +40,17 @@ def _saved_finding(finding: HealthFinding) -> dict[str, object]:
     return {name: getattr(finding, name) for name in WordedFinding.__struct_fields__} | {"data": finding}
 
 
+def findings_in(fields: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return all saved findings in the event's fields."""
+    return [*fields["health"].get("findings", ()), *(each for name in _CHANGES for each in fields.get(name, ()))]
+
+
 class HealthAwareDecoder(LineDecoder):
     def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
         if name != HealthChanged.__name__:
             return super().decode(name, fields)
         try:
-            return with_timeouts_marked(_loaded_health(msgspec.json.decode(fields)))
+            return _loaded_health(msgspec.json.decode(fields))
         except (msgspec.MsgspecError, RecursionError, LookupError, TypeError, AttributeError) as error:
             raise EventLineError(f"the health is damaged: {error}") from error
 
@@ -55,7 +59,6 @@ def _loaded_health(fields: dict[str, Any]) -> HealthChanged:
     changes = {name: tuple(map(_loaded_finding, fields.pop(name, ()))) for name in _CHANGES}
     findings = tuple(map(_loaded_finding, fields["health"].pop("findings", ())))
     for member in fields["health"]["members"]:
-        member.setdefault("timed_out", member.get("error") == TIMED_OUT)  # versions up to 0.8.0 saved only the error
         if conflict := member.get("evidence", {}).get("conflict"):
             member["evidence"]["conflict"] = conflict[0]
     event = msgspec.convert(fields, HealthChanged)
@@ -69,4 +72,4 @@ def _loaded_finding(fields: dict[str, Any]) -> HealthFinding:
         finding = msgspec.convert(fields["data"], FINDING_CLASSES[fields["data"]["type"]])
         if finding.text == worded.text:
             return finding
-    return early_finding(worded)
+    return quoted_finding(worded)

@@ -1,18 +1,13 @@
-"""Interprets the sentences of health findings that were saved without their data, by versions up to 0.8.0."""
+"""A saved health finding of which only the words can be read, such as one of a kind that a later version has added."""
 
 from __future__ import annotations
 
 import re
-from dataclasses import replace
 from typing import Final
 
-from msgspec import Struct, structs
+from msgspec import Struct
 
-from confman_tui.clients.poll_kind import TIMED_OUT
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem, Severity
-from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
-from confman_tui.results.timeline.observed_events import HealthChanged
-from confman_tui.storage.migrations.saved_sentences import in_present_words
 
 _PAST_TENSE: Final = {
     "is": "was",
@@ -51,7 +46,7 @@ class WordedFinding(Struct, frozen=True):
     command: str = ""
 
 
-class EarlyFinding(HealthFinding, frozen=True, kw_only=True):
+class QuotedFinding(HealthFinding, frozen=True, kw_only=True):
     """A finding of which only the sentence is known."""
 
     saved_text: str
@@ -73,46 +68,18 @@ class EarlyFinding(HealthFinding, frozen=True, kw_only=True):
         return words.quote(text)
 
 
-def early_finding(saved: WordedFinding) -> HealthFinding:
-    if saved.text == AllChecksRefused().text:
-        return AllChecksRefused()
+def quoted_finding(saved: WordedFinding) -> QuotedFinding:
     is_of_a_check = saved.kind is Problem.NOT_OBSERVED and saved.severity is Severity.INFO
     topic = saved.subject if saved.kind in _KINDS_WITH_A_TOPIC or is_of_a_check else ""
     members = saved.subject.split(", ") if saved.kind is Problem.LINK_DOWN else [saved.subject]
-    return EarlyFinding(
+    return QuotedFinding(
         kind=saved.kind,
         severity=saved.severity,
         members=tuple(members) if saved.subject and not topic else (),
         own_members=(saved.own_subject,),
         topic=topic,
         timed_out=saved.timed_out,
-        system_advice=in_present_words(saved.advice),
+        system_advice=saved.advice,
         command=saved.command,
         saved_text=saved.text,
-    )
-
-
-def with_timeouts_marked(event: HealthChanged) -> HealthChanged:
-    """Set `HealthFinding.timed_out`, which versions up to 0.7.0 did not save. Of a cleared finding, only the saved text
-    still says how its member failed."""
-
-    def is_of_silent_member(finding: HealthFinding) -> bool:
-        is_early = isinstance(finding, EarlyFinding)
-        return is_early and finding.kind is Problem.MEMBER_DOWN and finding.text.endswith(f"({TIMED_OUT})")
-
-    def marked(findings: tuple[HealthFinding, ...]) -> tuple[HealthFinding, ...]:
-        return tuple(
-            structs.replace(finding, timed_out=finding.kind is Problem.NO_QUORUM or is_of_silent_member(finding))
-            for finding in findings
-        )
-
-    findings = (*event.health.findings, *event.cleared)
-    if not any(is_of_silent_member(finding) and not finding.timed_out for finding in findings):
-        return event
-    return replace(
-        event,
-        health=replace(event.health, findings=marked(event.health.findings)),
-        raised=marked(event.raised),
-        cleared=marked(event.cleared),
-        recurring=marked(event.recurring),
     )
