@@ -289,7 +289,8 @@ class LateWritesFound(msgspec.Struct, frozen=True):
     keys: tuple[BrokenKey, ...]
 
 
-class RunAmended(msgspec.Struct, frozen=True):
+@dataclass(frozen=True, slots=True)
+class RunAmended:
     """A finding came after a run had ended. ``result`` replaces the run's result, also as a part of others."""
 
     result: ScenarioResult

@@ -21,6 +21,7 @@ from confman_tui.session.events import (
     ElectionEventsAdded,
     ElectionMeasured,
     Event,
+    RunAmended,
     ScenarioEnded,
     ScenarioStarted,
 )
@@ -101,7 +102,7 @@ class RecordedEvents:
                 return replace(event, election=self._completion.with_events(election))
             case WindowClosed(window) | WindowRevised(window):
                 return replace(event, window=self._completion.with_parts(window))
-            case ScenarioEnded(result):
+            case ScenarioEnded(result) | RunAmended(result):
                 return replace(event, result=self._completion.in_result(result))
             case DrillRoundEnded(round_):
                 return replace(event, round=self._completion.in_round(round_))

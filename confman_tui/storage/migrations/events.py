@@ -14,7 +14,11 @@ from confman_tui.storage.migrations.event_steps import to_0_3, to_0_8, to_0_9
 from confman_tui.storage.migrations.event_steps.to_0_7 import AmendedRunLines
 from confman_tui.storage.migrations.results_in_events import EVENTS_WITH_RESULTS
 
-_STEPS_FOR_RESULTS: Final = {(0, 10): to_0_10.upgrade_results_in_event, (0, 13): to_0_13.upgrade_results_in_event}
+_STEPS_FOR_RESULTS: Final = {
+    (0, 9): to_0_9.add_generator_data_to_results_in,
+    (0, 10): to_0_10.upgrade_results_in_event,
+    (0, 13): to_0_13.upgrade_results_in_event,
+}
 EVENT_STEPS: Final[Mapping[str, Steps[[Document]]]] = {
     **dict.fromkeys(EVENTS_WITH_RESULTS, _STEPS_FOR_RESULTS),
     "DrillEnded": {(0, 7): to_0_7.upgrade_drill, **_STEPS_FOR_RESULTS},

@@ -19,6 +19,7 @@ from confman_tui.measurement.saturation import GeneratorLimit, exceeded_limit
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.event_reader import EventsReader
+from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     CheckEnded,
     HealthChanged,
@@ -28,8 +29,10 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
+from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.migrations.event_steps.to_0_9 import quote_count_of_earlier_incidents
 from confman_tui.storage.migrations.events import EVENT_STEPS
+from confman_tui.storage.migrations.results import upgraded_summary
 from confman_tui.wording.finding_text import read_statement, statement_text
 from tests.support import result_samples
 
@@ -104,8 +107,9 @@ def test_the_stale_read_check_ends_like_any_other(read, strict):
     assert events == [CheckEnded("drill", reads_finding(verdict, strict=strict))]
 
 
-def test_late_writes_amend_the_run_that_has_ended(read):
-    ended, _, once, _, twice = read("0.6.0", *map(saved, (ScenarioEnded(RUN), LATE_WRITES, LATE_WRITES)))
+def test_late_writes_amend_the_run_that_has_ended(log_of):
+    replay = RecordedEvents(log_of("0.6.0", *map(saved, (ScenarioEnded(RUN), LATE_WRITES, LATE_WRITES))).path)
+    ended, _, once, _, twice = (event for _, event in replay.events(0, len(replay)))
     assert once.result.verification == amended_by_late_writes(ended.result, [LATE_KEY]).verification
     assert twice.result.verification.late == 2
     assert twice.result.outcome == ended.result.outcome
@@ -174,6 +178,16 @@ def test_a_limit_gets_its_bottleneck_and_advises_workers_only_if_they_help(read,
     )
     assert reached.bound == second.limit
     assert (reached.bound.bottleneck, reached.bound.advice) == (bottleneck, advice)
+
+
+def test_the_limit_of_a_result_is_upgraded_in_its_event_and_its_file(read):
+    bound = {"seconds": 3, "reason": "other programs used 1.5 cores", "advice": "--workers 1"}
+    name, fields = saved(ScenarioEnded(RUN))
+    (event,) = read("0.8.0", [name, {"result": fields["result"] | {"generator_bound": bound}}])
+    summary = msgspec.json.decode(msgspec.json.encode(scenario_document(RUN)))
+    of_file = result_from(upgraded_summary(summary | {"version": "0.8.0", "generator_bound": dict(bound)}))
+    assert event.result.generator_bound == of_file.generator_bound
+    assert (of_file.generator_bound.bottleneck, of_file.generator_bound.advice) == (Bottleneck.OTHER_PROGRAMS, "")
 
 
 def health_in_words(*findings, members=()):

@@ -8,6 +8,7 @@ from typing import Final
 from confman_tui.core.text.numbers import counted
 from confman_tui.storage.files.health_event import findings_in
 from confman_tui.storage.migrations.chain import Document
+from confman_tui.storage.migrations.results_in_events import results_in
 from confman_tui.storage.migrations.saved_sentences import in_present_words
 
 _ALL_CHECKS_REFUSED_TEXT: Final = "no member was seen to serve: all refused the read that checks it"
@@ -40,6 +41,15 @@ def add_bottleneck_to_bound(bound: Document | None) -> None:
     would_workers_help = bound["bottleneck"] == "generator" and "all cores" not in bound["reason"]
     if "--workers" in bound["advice"] and not would_workers_help:
         bound["advice"] = ""
+
+
+def add_generator_data_to_result(result: Document) -> None:
+    add_bottleneck_to_bound(result.get("generator_bound"))
+
+
+def add_generator_data_to_results_in(event: Document) -> None:
+    for result in results_in(event):
+        add_generator_data_to_result(result)
 
 
 def add_bottleneck_to_limit_reached(event: Document) -> None:
