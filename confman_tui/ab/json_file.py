@@ -14,10 +14,10 @@ from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.migrations.experiments import upgraded_experiment
 from confman_tui.storage.runs.run_store import StoredRun
 
 FILE_NAME = "experiment.json"
-_SCHEMA_OF_OLD_ANSWERS = 4
 
 
 def read_experiment(folder: Path) -> Experiment:
@@ -27,7 +27,7 @@ def read_experiment(folder: Path) -> Experiment:
         document = read_json(path, "experiment")
         if document["format_version"] > FORMAT_VERSION:
             raise ResultsError(f"{path} is from a newer version of confman-tui; upgrade to open it")
-        experiment = from_json(document, Experiment)
+        experiment = from_json(upgraded_experiment(document), Experiment)
         if not experiment.loads or any(load.main_metric not in BY_NAME for load in experiment.loads):
             raise ValueError("no loads, or an unknown metric")
     except INVALID_DOCUMENT_ERRORS as error:
@@ -40,9 +40,9 @@ def saved_experiment(run: StoredRun) -> Experiment | None:
     return read_experiment(run.folder) if run.manifest.kind is RunKind.EXPERIMENT else None
 
 
-def with_current_answer(manifest: Manifest, folder: Path) -> Manifest:
-    """Replace the verdict in the manifest of an experiment of 0.5.0, which answered by other rules."""
-    if manifest.kind is RunKind.EXPERIMENT and manifest.complete and manifest.schema_version <= _SCHEMA_OF_OLD_ANSWERS:
+def with_answer(manifest: Manifest, folder: Path) -> Manifest:
+    """Derive the verdict of a complete experiment from its samples, if its manifest has none."""
+    if manifest.kind is RunKind.EXPERIMENT and manifest.complete and not manifest.metrics.state:
         with contextlib.suppress(ResultsError):
             verdict = ExperimentResult(read_experiment(folder)).listed_verdict
             return msgspec.structs.replace(manifest, metrics=msgspec.structs.replace(manifest.metrics, **verdict))

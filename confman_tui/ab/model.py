@@ -9,7 +9,9 @@ import msgspec
 
 from confman_tui.core.errors import Bottleneck, ExitReason
 from confman_tui.history.finding import Finding
+from confman_tui.history.violation_count import ViolationCount
 from confman_tui.results.pauses import Disturbance
+from confman_tui.results.verdict import Verdict, verdict_from_reasons
 from confman_tui.settings.repeat_needs import RepeatNeed
 
 FORMAT_VERSION = 1
@@ -95,6 +97,12 @@ class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
     reproduce_needs: tuple[RepeatNeed, ...] = ()
     findings: tuple[Finding, ...] = ()
     """Those of its ``reasons`` that have an example."""
+    violation_counts: tuple[ViolationCount, ...] | msgspec.UnsetType = msgspec.UNSET
+    """The data for the labels of the reasons that count violations; unset, and not saved, without such a reason."""
+
+    @property
+    def verdict(self) -> Verdict:
+        return verdict_from_reasons(self.reasons, self.violation_counts or ())
 
     def values_of(self, load: str) -> dict[str, float]:
         return next((one.values for one in self.measurements if one.load == load), {})
@@ -107,7 +115,7 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
     b: str
     """What the two sides are: a build or a launch file, or the value of ``--vary``."""
     fingerprints: tuple[str, ...] = ()
-    """A short hash of what A runs, and one of B; none in the file of a version that took none."""
+    """A short hash of what A runs, and one of B; empty if not recorded."""
     differences: tuple[Difference, ...] = ()
     same_spec: bool = False
     """Whether the user asked for an A/A test, by naming one build twice or varying nothing."""
@@ -133,6 +141,10 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
         """The (A, B) samples of each finished pair."""
         a, b = ({one.pair: one for one in self.samples if one.finished and one.side == side} for side in SIDES)
         return [(a[number], b[number]) for number in a if number in b]
+
+    @property
+    def violation_counts(self) -> list[ViolationCount]:
+        return [count for sample in self.samples for count in sample.violation_counts or ()]
 
     @property
     def is_aa_test(self) -> bool:

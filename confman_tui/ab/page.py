@@ -57,7 +57,7 @@ def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
 def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
     """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
     experiment = result.experiment
-    reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
+    reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons), experiment.violation_counts).reasons
     warnings = list(_remarks_with_examples(reasons, experiment))
 
     comparisons = [_without_stray_percentiles(comparison) for comparison in with_histograms or result.comparisons]
@@ -164,7 +164,7 @@ def _samples_table(result: ExperimentResult) -> Table:
     rows = []
     tones: list[Tone] = []
     for sample in result.experiment.samples:
-        verdict = verdict_from_reasons(sample.reasons)
+        verdict = sample.verdict
         runs = " ".join(measurement.run_id for measurement in sample.measurements)
         rows.append((str(sample.pair), sample.side, runs, str(verdict) if sample.finished else "not finished"))
         if verdict.exit_code:

@@ -77,7 +77,8 @@ class ExperimentResult:
 
     @cached_property
     def verdict(self) -> Verdict:
-        of_samples = verdict_from_reasons([*self.experiment.troubles, *self.sample_reasons]).reasons
+        saved = [*self.experiment.troubles, *self.sample_reasons]
+        of_samples = verdict_from_reasons(saved, self.experiment.violation_counts).reasons
         # Without --fail-on, `as_counted_by` turns the comparison's reasons into warnings.
         own = (as_counted_by(self.experiment, None, Finding.of_saved_reason(reason)) for reason in self._own_reasons())
         return verdict_of_reasons([*of_samples, *reasons_of(filter(None, own))])

@@ -30,6 +30,7 @@ from confman_tui.core.errors import (
     Reason,
 )
 from confman_tui.results.command import CommandResult
+from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
@@ -187,7 +188,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         if self._pair == 1 and not taker.is_measured:
             # a failure of the sample keeps deciding the exit code
             code = EXIT_OK if any(reason.code for reason in reasons) else EXIT_INCONCLUSIVE
-            self._give_up(code, words.not_measured_text(self._side, reasons), _NOT_MEASURED)
+            verdict = verdict_from_reasons(reasons, taker.violation_counts(reasons))
+            self._give_up(code, words.not_measured_text(self._side, verdict), _NOT_MEASURED)
         return ()
 
     def _add_sample(self, taker: SampleTaker, reasons: tuple[ExitReason, ...], name: str, *, is_valid: bool) -> None:
@@ -212,6 +214,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
             finished=taker.finished and is_valid,
             crash_log=name if taker.crashes else "",
             findings=taker.findings_with_example(reasons),
+            violation_counts=taker.violation_counts(reasons) or msgspec.UNSET,
             reproduce=() if failed_run is None else failed_run.reproduce,
             reproduce_needs=() if failed_run is None else failed_run.reproduce_needs,
         )

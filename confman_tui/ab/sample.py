@@ -20,6 +20,7 @@ from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.machine.file_systems import file_system_of
 from confman_tui.faults.control import LocalClusterControl
 from confman_tui.history.finding import Finding
+from confman_tui.history.violation_count import ViolationCount
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.comparison.unanswered import understatements_of
@@ -132,6 +133,10 @@ class SampleTaker(FreshRun):
         words = {reason.word for reason in reasons}
         findings = (reason.finding for reason in self.session.result.verdict.reasons if reason.word in words)
         return tuple(worded(finding) for finding in findings if finding.example is not None)
+
+    def violation_counts(self, reasons: Sequence[ExitReason]) -> tuple[ViolationCount, ...]:
+        words = {reason.word for reason in reasons}
+        return tuple(count for count in self.session.result.verdict.violation_counts if count.word in words)
 
     def measurements(self, *, is_valid: bool = True) -> tuple[Measurement, ...]:
         """Return each load's run; without values after a crash, or if the caller knows that they are not valid."""

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from confman_tui.ab.answer import Answer, AnswerKind, MetricOfLoad, SampleReason
 from confman_tui.ab.model import SIDES, Difference, Experiment, ExperimentSample, RetakenPair, SideName
-from confman_tui.core.errors import ExitReason
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict
 from confman_tui.results.comparison.text import change_text
@@ -15,7 +14,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.pauses import pause_text
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
-from confman_tui.results.verdict import Verdict, finding_label, label_of, verdict_from_reasons
+from confman_tui.results.verdict import Verdict, finding_label, label_of
 from confman_tui.results.warmth import WARMING_REQUESTS
 
 LEGEND = (
@@ -134,7 +133,7 @@ def _listed(parts: Sequence[str], separator: str) -> str:
 
 def side_text(experiment: Experiment, side: SideName) -> str:
     text = f"{side}: {one_line(experiment.title_of(side), 200)}"
-    fingerprint_by_side = dict(zip(SIDES, experiment.fingerprints, strict=False))  # older files have no fingerprints
+    fingerprint_by_side = dict(zip(SIDES, experiment.fingerprints, strict=False))
     fingerprint = fingerprint_by_side.get(side)
     if fingerprint:
         text += f" (fingerprint {one_line(fingerprint, 16)})"
@@ -213,9 +212,8 @@ def changed_side_text(side: SideName, file: Path, pair: int) -> str:
     return f"{side} changed by pair {pair}, so the experiment ended: {file} is not as it was at the start"
 
 
-def not_measured_text(side: SideName, reasons: Sequence[ExitReason]) -> str:
-    verdict = verdict_from_reasons(reasons)
-    why = f": {label_of(verdict.main_reason, verdict.bottleneck)}" if reasons else ""
+def not_measured_text(side: SideName, verdict: Verdict) -> str:
+    why = f": {label_of(verdict.main_reason, verdict.bottleneck, verdict.violation_counts)}" if verdict.reasons else ""
     return f"the first sample of {side} could not be measured, so the experiment ended{why}"
 
 
@@ -244,7 +242,7 @@ def _reason_label(reason: SampleReason) -> str:
         for finding in reason.first_sample.findings:
             if finding.word == reason.word:
                 return finding_label(finding)
-    return label_of(reason.word, reason.bottleneck)
+    return label_of(reason.word, reason.bottleneck, reason.first_sample.violation_counts or ())
 
 
 def sample_text(experiment: Experiment, sample: ExperimentSample, *, names_local_limit: bool = True) -> str:
@@ -258,7 +256,7 @@ def sample_text(experiment: Experiment, sample: ExperimentSample, *, names_local
         else:
             parts.append(f"{load.name} {metric.label} {metric.format(value)}")
     text = ", ".join(parts)
-    verdict = verdict_from_reasons(sample.reasons)
+    verdict = sample.verdict
     if verdict.only_local_limit and not names_local_limit:
         return f"{text} ({label_of(verdict.state)})"
     return f"{text} ({verdict})" if verdict.reasons else text

@@ -31,6 +31,7 @@ from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.statement import Statement
+from confman_tui.history.violation_count import CountedKind, ViolationCount
 from confman_tui.history.write_outcome import WriteOutcome
 
 CHECK = "counters"
@@ -185,6 +186,20 @@ class SwapsCounted(Statement, frozen=True):
         if self.diverged:
             return Reason(f"{counted(self.diverged, 'counter')} diverged")
         return Reason.NONE
+
+    @property
+    def violation_count(self) -> ViolationCount | None:
+        """None without a violation, or if updates were both lost and doubled, which the word says well."""
+        if self.lost and self.doubled:
+            return None
+        counts = {
+            CountedKind.LOST_UPDATES: self.lost,
+            CountedKind.DOUBLED_UPDATES: self.doubled,
+            CountedKind.DIVERGED_COUNTERS: self.diverged,
+        }
+        return next(
+            (ViolationCount(str(self.word), kind.value, count) for kind, count in counts.items() if count), None
+        )
 
 
 def check_counters(history: RunHistory) -> Finding | None:

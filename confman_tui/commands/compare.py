@@ -9,7 +9,15 @@ from dataclasses import replace
 
 from confman_tui.commands.compared_suites import NoComparableRunError, compare_with_earlier
 from confman_tui.commands.paired_runs import compare_all as compare_all
-from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION, EXIT_USAGE, ExitReason, UsageError, exit_code_of
+from confman_tui.core.errors import (
+    EXIT_INCONCLUSIVE,
+    EXIT_OK,
+    EXIT_REGRESSION,
+    EXIT_USAGE,
+    ExitReason,
+    UsageError,
+    exit_code_of,
+)
 from confman_tui.presentation.building.comparisons import comparison_page, noise_section
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
@@ -88,14 +96,22 @@ def _compare_last_suites(store: RunStore, *, anyway: bool) -> tuple[list[RunComp
 
 
 def regression_reasons(comparisons: Sequence[RunComparison]) -> list[ExitReason]:
-    """Return what ``--fail-on worse`` makes of the comparisons: a failure, or warnings of what it could not check."""
+    """Return what ``--fail-on worse`` makes of the comparisons: a failure, or warnings of what it could not check. A
+    metric that was measured differently could be worse by any amount, so then the comparison is inconclusive."""
     if worse := worse_metrics_text(comparisons):
         return [ExitReason(EXIT_REGRESSION, f"worse: {worse}")]
-    warnings = []
+    reasons = []
+    if names := _titles_with(ComparisonVerdict.RULES_DIFFER, comparisons):
+        text = f"a metric of {names} was measured differently; measure both sides with one version"
+        reasons.append(ExitReason(EXIT_INCONCLUSIVE, f"--fail-on worse: {text}"))
     for verdict, text in _UNCHECKED_WARNINGS.items():
-        if names := [comparison.title for comparison in comparisons if comparison.metrics_with_verdict(verdict)]:
-            warnings.append(ExitReason(EXIT_OK, f"--fail-on worse: {text.format(', '.join(names))}"))
-    return warnings
+        if names := _titles_with(verdict, comparisons):
+            reasons.append(ExitReason(EXIT_OK, f"--fail-on worse: {text.format(names)}"))
+    return reasons
+
+
+def _titles_with(verdict: ComparisonVerdict, comparisons: Sequence[RunComparison]) -> str:
+    return ", ".join(comparison.title for comparison in comparisons if comparison.metrics_with_verdict(verdict))
 
 
 def _print_error(text: str) -> None:

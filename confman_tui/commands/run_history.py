@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from confman_tui.ab.json_file import saved_experiment, with_current_answer
+from confman_tui.ab.json_file import saved_experiment, with_answer
 from confman_tui.ab.model import Experiment
 from confman_tui.hunt.json_file import saved_hunt
 from confman_tui.hunt.model import Hunt
@@ -15,10 +15,10 @@ from confman_tui.storage.runs.run_store import RunStore, StoredRun
 
 
 class RunHistoryStore(RunStore):
-    """A `RunStore` in which an old experiment has the verdict of today's rules, as it has on its page."""
+    """A `RunStore` that also derives an experiment's missing verdict, as the experiment's page does."""
 
     def corrected(self, manifest: Manifest, folder: Path) -> Manifest:
-        return with_current_answer(manifest, folder)
+        return with_answer(manifest, folder)
 
 
 @dataclass(slots=True)

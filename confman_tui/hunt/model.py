@@ -84,9 +84,9 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     other_writes: int = 0
     """The seeded keys and probe writes that were read back besides the load's writes."""
     checked_operations: tuple[str, ...] | None = None
-    """The kinds of operation that succeeded, so that there was something to check; None: not recorded."""
+    """The kinds of operation that succeeded, so that there was something to check; None if not recorded."""
     dropped_bytes: int | None = None
-    """The unsynced data that its kills dropped; None: not recorded."""
+    """The unsynced data that its kills dropped; None if not recorded."""
     violations: tuple[Violation, ...] = ()
     """The worst first."""
     why_not_counted: str = ""

@@ -7,8 +7,9 @@ from typing import Any
 import msgspec
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.core.errors import Bottleneck, ExitReason, Reason
+from confman_tui.core.errors import Bottleneck, ExitReason
 from confman_tui.history.finding import Finding
+from confman_tui.history.violation_count import ViolationCount
 from confman_tui.results.metrics import lost_writes, lower_bounds_in, values_in
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.run_kind import RunKind
@@ -18,9 +19,9 @@ from confman_tui.settings.scenarios import shown_run_name
 
 SCHEMA_VERSION = 11
 """Version of ``run.json``, to be raised by one with every addition."""
-_FIRST_VERSION_WITH_WINDOW = 8
-_FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE = 9
-_FIRST_VERSION_WITH_ADJUSTED_WINDOW = 10
+
+CountingRules = dict[str, tuple[str, ...]]
+"""By the name of a rule, the metrics that it could have changed in a run."""
 
 
 class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -127,6 +128,8 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     """The short forms of all reasons, most severe first."""
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
     """What limited the load, if ``generator-bound`` is among the reasons."""
+    violation_counts: tuple[ViolationCount, ...] | msgspec.UnsetType = msgspec.UNSET
+    """The data for the labels of the reasons that count violations; unset, and not saved, without such a reason."""
 
     @property
     def stall(self) -> ClientStall | None:
@@ -138,7 +141,7 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
 
     def label(self, value: str) -> str:
         """Return the display label of this verdict's state or of one of its reasons."""
-        return label_of(value, self.bottleneck)
+        return label_of(value, self.bottleneck, self.violation_counts or ())
 
 
 class CommandInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -149,6 +152,7 @@ class CommandInfo(msgspec.Struct, frozen=True, kw_only=True):
     state: str = ""
     exit_code: int | None = None
     bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
+    violation_counts: tuple[ViolationCount, ...] | msgspec.UnsetType = msgspec.UNSET
     reasons: tuple[str, ...] = ()
     """The verdict on that run together with these findings, as in `ManifestMetrics`."""
 
@@ -188,7 +192,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     reads: str | None = None
     """How reads were spread over the nodes (``--reads``); None if the run only writes."""
     writes: str | None = None
-    """How writes were routed (``--writes``); None for a read-only run or an early version."""
+    """How writes were routed (``--writes``); None for a read-only run, or if not recorded."""
     routing: str = "healthy"
     keepalive_s: float | None = None
     """``--keepalive`` in seconds; None with the default routing, which has no keepalive."""
@@ -242,24 +246,20 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     watch_reasons: tuple[ExitReason, ...] = ()
     """The reasons of a watch's verdict in full, since a watch has no other file of results."""
     watch_findings: tuple[Finding, ...] = ()
-    """The same reasons as data, from which their advice follows. Empty up to 0.9.0."""
+    """The same reasons as data, from which their advice follows. Empty if not recorded."""
     command: CommandInfo | None = None
     """None unless the run is the last of a command that has findings of its own."""
+    counting_rules: CountingRules = {}
+    """The rules, other than today's, by which the run was counted. They are noted when it is read, and never saved."""
 
     @property
     def listed_metrics(self) -> ManifestMetrics:
         """The metrics with the verdict that lists show, which counts the command's findings."""
         if self.command is None or self.command.reasons == self.metrics.reasons:
             return self.metrics
-        fields = {
-            name: getattr(self.command, name) for name in ("verdict", "state", "exit_code", "reasons", "bottleneck")
-        }
+        names = ("verdict", "state", "exit_code", "reasons", "bottleneck", "violation_counts")
+        fields = {name: getattr(self.command, name) for name in names}
         return msgspec.structs.replace(self.metrics, **fields)
-
-    @property
-    def figures(self) -> ManifestMetrics:
-        """The released name of ``metrics``, which ``run.json`` keeps too."""
-        return self.metrics
 
     @property
     def copy_identity(self) -> tuple[str, str, float, int | None]:
@@ -279,32 +279,15 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
         return stall if stall.outlasts(self.metrics.longest_without_writes_s or 0.0) else None
 
     @property
-    def has_measured_window(self) -> bool:
-        return self.schema_version >= _FIRST_VERSION_WITH_WINDOW
-
-    @property
-    def may_count_queue_and_probe(self) -> bool:
-        """Whether a queue at the run's end, and after an election the probe's writes, may count as throughput."""
-        return self.schema_version < _FIRST_VERSION_WITHOUT_QUEUE_AND_PROBE
-
-    @property
-    def has_adjusted_window(self) -> bool:
-        """Whether throughput allows for the edges of a count, and for a locustfile's requests that were cut off."""
-        return self.schema_version >= _FIRST_VERSION_WITH_ADJUSTED_WINDOW
-
-    @property
     def has_newer_schema(self) -> bool:
         return self.schema_version > SCHEMA_VERSION
 
 
-def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
-    """Correct the failure reason of a drill in which no round was checked; 0.2.0 saved "no request succeeded"."""
-    metrics = manifest.metrics
-    if manifest.kind is not RunKind.DRILL or Reason.NO_SUCCESS not in metrics.reasons:
-        return manifest
-    reasons = tuple(Reason.NO_ROUND_CHECKED if word == Reason.NO_SUCCESS else word for word in metrics.reasons)
-    metrics = msgspec.structs.replace(metrics, reasons=reasons, verdict=reasons[0])
-    return msgspec.structs.replace(manifest, metrics=metrics)
+def manifest_document(manifest: Manifest) -> dict[str, Any]:
+    """Return the content of ``run.json``."""
+    document: dict[str, Any] = msgspec.to_builtins(manifest)
+    del document["counting_rules"]
+    return document
 
 
 def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillResult | RunSeries) -> ManifestMetrics:
@@ -320,6 +303,7 @@ def verdict_fields(verdict: Verdict) -> dict[str, Any]:
         "exit_code": verdict.exit_code,
         "reasons": tuple(dict.fromkeys(str(reason.word) for reason in verdict.reasons)),
         "bottleneck": verdict.bottleneck,
+        "violation_counts": verdict.violation_counts or msgspec.UNSET,
     }
 
 
@@ -367,6 +351,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
     lost = [count for count in map(lost_writes, results) if count is not None]
     found = series.capacity
     best = results[found.best_trial_index] if found is not None and found.best_trial_index is not None else None
+    capacity_bound = ("rps",) if found is not None and found.is_lower_bound else ()
     return ManifestMetrics(
         rps=best.rate if best is not None else None,
         p99_us=best.outcome.p99_us if best is not None else None,
@@ -376,7 +361,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
         downtime_unfinished=any(outage.is_lower_bound for result in results for outage in result.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
-        lower_bounds=lower_bounds_in(*results),
+        lower_bounds=(*lower_bounds_in(*results), *capacity_bound),
         lost=sum(lost) if lost else None,
         **verdict_fields(verdict_of(series)),
     )

@@ -26,12 +26,14 @@ from confman_tui.core.errors import (
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.faults.statements import ReturnedEarly
 from confman_tui.history.finding import Finding
+from confman_tui.history.violation_count import ViolationCount
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.reasons.consequences import cause_of
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES, as_counted_by
-from confman_tui.results.reasons.labels import counted_label, wrong_nodes_suffix
+from confman_tui.results.reasons.labels import wrong_nodes_suffix
 from confman_tui.results.reasons.own_findings import run_findings, series_findings
+from confman_tui.results.reasons.violation_counts import violation_counts_of, with_violation_count
 from confman_tui.results.tree import AnyResult, saved_id_of
 from confman_tui.settings.scenarios import DRILL_NAME
 
@@ -63,16 +65,22 @@ _DISPLAY_LABELS: dict[str, str] = {
 }
 
 
-def label_of(value: str, bottleneck: Bottleneck = Bottleneck.NOT_RECORDED) -> str:
+def label_of(
+    value: str, bottleneck: Bottleneck = Bottleneck.NOT_RECORDED, counts: Iterable[ViolationCount] = ()
+) -> str:
     """Return the display label of a state or short reason. Files store the raw value, which scripts compare."""
     if value == Reason.GENERATOR_BOUND:
         return bottleneck.label
-    return _DISPLAY_LABELS.get(value) or counted_label(value)
+    return _DISPLAY_LABELS.get(value) or next((count.label for count in counts if count.word == value), value)
+
+
+def reason_label(finding: Finding) -> str:
+    return label_of(finding.word, finding.bottleneck, violation_counts_of(finding))
 
 
 def finding_label(finding: Finding) -> str:
     """Return the label of the finding's reason, for a failure with the nodes that were wrong."""
-    label = label_of(finding.word, finding.bottleneck)
+    label = reason_label(finding)
     if finding.exit_code:
         label += wrong_nodes_suffix(finding.example)
     return label
@@ -149,6 +157,10 @@ class Verdict:
         return common_bottleneck(reason.finding.bottleneck for reason in self.reasons)
 
     @property
+    def violation_counts(self) -> tuple[ViolationCount, ...]:
+        return violation_counts_of(*(reason.finding for reason in self.reasons))
+
+    @property
     def only_local_limit(self) -> str:
         """The label of the warning that this machine limited the run, such as ``this machine is busy``; empty if the
         run failed or has any other warning. Such a limit usually holds for all runs of a suite, so front ends show it
@@ -200,9 +212,10 @@ def _place_in_verdict(reason: VerdictReason) -> int:
     return EXIT_ORDER.index(reason.code)
 
 
-def verdict_from_reasons(saved: Iterable[ExitReason]) -> Verdict:
+def verdict_from_reasons(saved: Iterable[ExitReason], counts: Sequence[ViolationCount] = ()) -> Verdict:
     """Return the verdict of reasons that were saved as text, such as those of an experiment's sample."""
-    return verdict_of_reasons(reasons_of(map(Finding.of_saved_reason, dict.fromkeys(saved))))
+    findings = map(Finding.of_saved_reason, dict.fromkeys(saved))
+    return verdict_of_reasons(reasons_of(with_violation_count(finding, counts) for finding in findings))
 
 
 ABORTED = verdict_from_reasons(

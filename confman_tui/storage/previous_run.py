@@ -12,10 +12,12 @@ import msgspec
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import are_comparable, compare_results
+from confman_tui.results.comparison.counting_rules import measured_differently
 from confman_tui.results.comparison.disturbances import can_be_baseline, ran_as_planned
 from confman_tui.results.comparison.failed_baselines import why_failed
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.comparison.new_nodes import side_on_new_nodes
+from confman_tui.results.comparison.warm_sides import with_repeats
 from confman_tui.results.comparison.withheld import side_with_more_failures
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, Measure, ScenarioResult
@@ -118,15 +120,16 @@ def compared_with(
     skipped_failed: bool = False,
 ) -> ScenarioResult:
     """Return the new result, with its change from the old one if their settings are the same. ``all_runs`` show
-    how much load the nodes had served."""
+    how much load the nodes had served. A metric that was measured differently has no change."""
     old_manifest, saved = old
     new_manifest, result = new
-    found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
+    runs = with_repeats([old_manifest, new_manifest], all_runs)
+    left_out = measured_differently([run.counting_rules for run in runs])
+    names = [name for name in _COMPARED_METRICS if name not in left_out]
+    found = (difference(values_of(saved, name), values_of(result, name), name) for name in names)
     changes = tuple(replace(change, has_noise_band=True) for change in found if change is not None)
     if not (changes and same_settings(old_manifest, new_manifest)):
         return result
-    if old_manifest.may_count_queue_and_probe and any(map(_has_backlog, (saved, result))):
-        return result  # the two throughputs follow different rules
     more_failures = side_with_more_failures(_failure_rates(saved), _failure_rates(result))
     if more_failures is not None:
         changes = tuple(replace(change, noise=None) for change in changes)
@@ -151,10 +154,6 @@ def _with_large_changes(comparison: Comparison, compared: RunComparison) -> Comp
     has_verdict = any(row.better_side for row in compared.metrics)
     changes = tuple(replace(change, is_large=change.measure in large) for change in comparison.changes)
     return replace(comparison, changes=changes, answer=overall_answer([compared]) if has_verdict else "")
-
-
-def _has_backlog(result: ScenarioResult) -> bool:
-    return any(run.outcome.backlog_of() for run in result.parts or [result])
 
 
 def _failure_rates(result: ScenarioResult) -> list[float]:

@@ -57,6 +57,9 @@ def experiment(tmp_path, monkeypatch):
             def reasons(self, *, is_valid):
                 return self.found
 
+            def violation_counts(self, reasons):
+                return ()
+
             def findings_with_example(self, reasons):
                 return ()
 

@@ -20,7 +20,6 @@ from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, save_drill
 from confman_tui.storage.files.scenario_json import scenario_document
-from confman_tui.storage.runs.manifest_file import manifest_from
 from confman_tui.storage.runs.result_files import read_drill
 from tests.support import result_samples as samples
 from tests.support.pages import headline, in_pipe
@@ -117,12 +116,6 @@ def test_a_drill(tmp_path_factory, drawn):
     longest = sum(gaps.values()) if ended.is_rolling_restart else max(gaps.values())
     assert f"{longest:.2f} ± " in line if longest else re.search("no write downtime|write downtime not measured", line)
     assert claim in document["verdict"]
-
-
-def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
-    figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
-    manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
-    assert manifest.metrics.reasons == ("no round checked", "generator-bound")
 
 
 def test_a_rolling_restart_names_each_members_role():

@@ -9,7 +9,6 @@ from confman_tui.commands.compare import compare_all, sides_of
 from confman_tui.load.metrics import totals
 from confman_tui.presentation.building.count_time import time_tile
 from confman_tui.presentation.building.run_pages import series_page
-from confman_tui.results.comparison.earlier_rule import NOTE_ON_WINDOWS
 from confman_tui.results.comparison.model import ComparisonVerdict, SidesFlaw
 from confman_tui.results.series_text import series_headline_texts
 from confman_tui.session.events import SeriesEnded
@@ -226,5 +225,4 @@ async def test_a_run_of_0_11_is_not_slower_for_its_longer_window(monkeypatch):
     assert new.result.outcome.rps > 1.4 * old.result.outcome.rps
     (comparison,), _ = compare_all(*sides_of(RunStore(Path("results")), ["old..new"]))
     (row,) = [row for row in comparison.metrics if row.metric.name == "rps"]
-    assert row.new == pytest.approx(row.old, rel=0.01)
-    assert NOTE_ON_WINDOWS in comparison.notes
+    assert row.verdict is ComparisonVerdict.RULES_DIFFER

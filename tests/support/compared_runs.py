@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 from zlib import crc32
 
+from confman_tui import __version__
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.manifest import ClusterInfo, Machine, Manifest, MonitoringInfo
 from confman_tui.results.model import DrillResult, DrillRound, ScenarioResult
@@ -37,7 +38,7 @@ def manifest(id: str, **changes: Any) -> Manifest:
         "entries_before": 1000,
         "request_timeout_s": 2.0,
         "watch": MonitoringInfo(poll_s=0.25, alert_s=0.05, probe_s=None),
-        "versions": {"confman-tui": "0.2.0", "locust": "2.47.0"},
+        "versions": {"confman-tui": __version__, "locust": "2.47.0"},
         "machine": MACHINE,
         "cluster": ClusterInfo(nodes=NODES, entry=NODES[0], demo=True, fsync=False),
     }

@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui import __version__
 from confman_tui.core.paths import id_for
 from confman_tui.results.manifest import (
     ClusterInfo,
@@ -47,7 +48,7 @@ def manifest(number: int = 0, **changes: Any) -> Manifest:
         payload_bytes=1024,
         entries_before=1000,
         watch=MonitoringInfo(poll_s=0.25, alert_s=0.05, probe_s=None, polls=180, probe_writes=0),
-        versions={"confman-tui": "0.1.0"},
+        versions={"confman-tui": __version__},
         machine=MACHINE,
         cluster=ClusterInfo(nodes=result_samples.NODES, entry=result_samples.NODES[0]),
         metrics=ManifestMetrics(
@@ -80,6 +81,7 @@ def kept_search(output_dir: Path) -> tuple[RunFolder, list[RunFolder]]:
             "kind": RunKind.STEP,
             "parent": search.id,
             "rate": result.rate,
+            "schema_version": 2,
             "metrics": scenario_run_metrics(result),
         }
         trials.append(kept(output_dir, number, result, **fields))

@@ -9,6 +9,7 @@ from typing import Any
 
 from hdrh.histogram import HdrHistogram
 
+from confman_tui import __version__
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.paths import id_for
@@ -56,7 +57,7 @@ def manifest(name: str = "write-10u", started: float = START, **changes: Any) ->
         "entries_before": 100,
         "request_timeout_s": 2.0,
         "watch": MonitoringInfo(poll_s=0.25, alert_s=0.02, probe_s=None),
-        "versions": {"confman-tui": "0.1.0", "python": "3.11.9"},
+        "versions": {"confman-tui": __version__, "python": "3.11.9"},
         "machine": Machine(cores=2, model="a processor", memory_bytes=8 * 1024**3, kernel="Linux 6.1", python="3.11.9"),
         "cluster": ClusterInfo(nodes=screen_story.NODES, entry=screen_story.NODES[0], demo=True, fsync=False),
         "git_commit": "0123456789abcdef0123",

@@ -7,6 +7,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import SavedStatement, Statement, Value
+from confman_tui.history.violation_count import CountedKind, ViolationCount
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "durability"
@@ -24,6 +25,19 @@ class WritesReadBack(Statement, frozen=True):
         if self.verification.failed:
             return _saved_word(self.verification)
         return Reason.WRITES_NOT_CHECKED if self.verification.inconclusive else Reason.NONE
+
+    @property
+    def violation_count(self) -> ViolationCount | None:
+        """None without a violation, or if writes were lost, which the word says well."""
+        if self.verification.lost:
+            return None
+        counts = {
+            CountedKind.DIVERGED_KEYS: self.verification.diverged,
+            CountedKind.REJECTED_WRITES: self.verification.phantom,
+        }
+        return next(
+            (ViolationCount(str(self.word), kind.value, count) for kind, count in counts.items() if count), None
+        )
 
     def saved_values(self) -> dict[str, Value]:
         values = super().saved_values()

@@ -24,7 +24,13 @@ from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.conditions import WARM_WRITES_FACTOR
 from confman_tui.results.comparison.metrics import THROUGHPUT
 from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, RunComparison, SpeedRatio
-from confman_tui.results.comparison.row_change import RowChange, much_worse_changes, row_change, shown_changes
+from confman_tui.results.comparison.row_change import (
+    RowChange,
+    much_worse_changes,
+    row_change,
+    shown_changes,
+    usual_changes,
+)
 from confman_tui.results.comparison.subjects import request_kind_of, subject_of
 from confman_tui.results.node_timings import TIMING_LABELS, timing_text
 
@@ -59,11 +65,16 @@ def _answer(comparisons: Sequence[RunComparison]) -> str:
     harms = _joined("; ", _lost_writes_text(comparisons), words.more_failures_text(comparisons))
     if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
         verdict = _verdict_text(comparisons)
-    elif harms:
+    elif harms or _is_usual_metric_measured_differently(comparisons):
         verdict = _joined(": ", NO_VERDICT, _much_worse_text(comparisons))
     else:
         verdict = _no_clear_change_text(comparisons)
     return f"{harms}; overall: {verdict}" if harms else verdict
+
+
+def _is_usual_metric_measured_differently(comparisons: Sequence[RunComparison]) -> bool:
+    changes = (change for comparison in comparisons for change in usual_changes(comparison))
+    return any(change.verdict is ComparisonVerdict.RULES_DIFFER for change in changes)
 
 
 def _joined(separator: str, *texts: str) -> str:

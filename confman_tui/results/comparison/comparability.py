@@ -94,7 +94,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
         **_parameter_getters(minor=False),
-        # "unavailable" is an earlier name of the threshold "downtime"
+        # "unavailable" is another name of the threshold "downtime"
         "objective": lambda run: run.objective.replace("unavailable.", "downtime.") or "none",
         "--protocol": lambda run: run.protocol,
         "--faults": lambda run: run.faults or "none",
@@ -214,7 +214,6 @@ def same_settings(old: Manifest, new: Manifest) -> bool:
         _load_differences([old], [new])
         or _difference_texts(_PROPERTIES[DifferenceKind.CLUSTER], [old], [new])
         or minor_differences([old], [new])
-        or old.has_measured_window != new.has_measured_window
     )
 
 

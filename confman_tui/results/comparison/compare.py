@@ -15,7 +15,6 @@ from itertools import chain
 import msgspec
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.comparison import earlier_rule
 from confman_tui.results.comparison.comparability import (
     began_with_same_keys,
     cluster_differences,
@@ -23,6 +22,7 @@ from confman_tui.results.comparison.comparability import (
     key_count_differences,
     setting_differences,
 )
+from confman_tui.results.comparison.counting_rules import measured_differently, notes_on_rules, without_verdicts_on
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
     THROUGHPUT,
@@ -54,7 +54,7 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
-from confman_tui.results.verdict import State, label_of
+from confman_tui.results.verdict import State
 from confman_tui.settings.setting import PROGRAM
 
 
@@ -112,10 +112,6 @@ def _compare_pooled(
         raise NotComparableError(name, reasons, "; ".join(obstacles))
 
     notes = [replace(note, side="old") for note in before.notes] + [replace(note, side="new") for note in after.notes]
-    note_on_rule = _use_one_rule_for_throughput(before, after)
-    if note_on_rule:
-        notes.append(ComparisonNote(note_on_rule, note_on_rule))
-
     old_samples, new_samples = independent_samples(before.samples, after.samples)
     old = summarize_side(before, len(old_samples))
     new = summarize_side(after, len(new_samples))
@@ -140,7 +136,7 @@ def _compare_pooled(
         are_warm=are_known_warm([*old.manifests, *new.manifests], saved),
     )
     rows = _without_explained_verdicts(rows, before, after)
-    notes = _without_overruled_notes(notes, rows)
+    notes = [*_without_overruled_notes(notes, rows), *notes_on_rules(rows)]
 
     omitted = omitted_percentiles_text(old, metrics)
     texts = [*(note.text for note in notes), omitted, too_few_samples_text(rows, old, new)]
@@ -159,14 +155,6 @@ def _compare_pooled(
     )
 
 
-def _use_one_rule_for_throughput(before: PooledSamples, after: PooledSamples) -> str:
-    """Recompute both sides' throughput as the oldest release among them did; return a note if that changed any."""
-    as_saved = [*before.samples, *after.samples]
-    before.use_oldest_rule(as_saved)
-    after.use_oldest_rule(as_saved)
-    return earlier_rule.note_on_rule(as_saved, [*before.samples, *after.samples])
-
-
 def _without_overruled_notes(notes: list[ComparisonNote], rows: Sequence[MetricComparison]) -> list[ComparisonNote]:
     """Drop the advice to ignore a throughput that think time or a rate caps, if the throughput has a verdict. On one
     side, the cluster was then the limit, and not the cap."""
@@ -178,9 +166,10 @@ def _without_overruled_notes(notes: list[ComparisonNote], rows: Sequence[MetricC
 def _without_explained_verdicts(
     rows: Sequence[MetricComparison], before: PooledSamples, after: PooledSamples
 ) -> tuple[MetricComparison, ...]:
-    """Withhold the verdicts that failed requests, a lower bound or an earlier release's measuring can explain."""
+    """Withhold the verdicts that failed requests, a lower bound or another rule of counting can explain."""
     rows = without_unproven_verdicts(rows, before.samples, after.samples)
-    return tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in rows)
+    names = measured_differently([sample.counting_rules for sample in (*before.samples, *after.samples)])
+    return without_verdicts_on(names, rows)
 
 
 def _obstacles(before: PooledSamples, after: PooledSamples, *, anyway: bool = False) -> dict[str, list[str]]:
@@ -211,8 +200,8 @@ def _side_with_more_keys(old: Side, new: Side) -> OldOrNew | None:
 
 
 def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:
-    failed = [run.manifest.metrics.verdict for run in runs if run.manifest.metrics.state == State.FAILED]
-    why = one_line(", ".join(dict.fromkeys(map(label_of, failed))), 200)
+    failed = [run.manifest.metrics for run in runs if run.manifest.metrics.state == State.FAILED]
+    why = one_line(", ".join(dict.fromkeys(metrics.label(metrics.verdict) for metrics in failed)), 200)
     return [f"{len(failed)} of {len(runs)} {side_name} runs failed: {why}"] if failed else []
 
 

@@ -15,7 +15,7 @@ from confman_tui.core.errors import (
 from confman_tui.results.comparison.model import ComparisonNote, NoteRank, RunComparison
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, ManifestMetrics
-from confman_tui.results.verdict import State, label_of
+from confman_tui.results.verdict import State
 
 _HARMLESS_CODES = (EXIT_THRESHOLD, EXIT_GENERATOR_BOUND, EXIT_SAVE_FAILED, EXIT_DATA_LEFT_BEHIND)
 _HARMLESS_REASONS = (Reason.DOWNTIME_OVER_LIMIT, Reason.FAULT_NOT_UNDONE)
@@ -25,8 +25,8 @@ _REASONS_OF_REQUESTS = (Reason.NO_SUCCESS, Reason.TOO_MANY_FAILURES)
 def why_failed(runs: Iterable[Manifest]) -> str:
     """Return the label of the reason for which the first of the runs failed by its requests or a check; empty if none
     did. A run that only missed a limit of the user's, or whose cleanup failed, has measured the cluster well."""
-    reasons = (_failure_of(metrics) for run in runs for metrics in (run.metrics, run.listed_metrics))
-    return next((label_of(reason) for reason in reasons if reason), "")
+    verdicts = (metrics for run in runs for metrics in (run.metrics, run.listed_metrics))
+    return next((metrics.label(reason) for metrics in verdicts if (reason := _failure_of(metrics))), "")
 
 
 def _failure_of(metrics: ManifestMetrics) -> str:

@@ -10,7 +10,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from statistics import fmean, median
 
-from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.results import metrics as table
 from confman_tui.results.comparison.conditions import RunConditions
 from confman_tui.results.comparison.model import (
@@ -21,6 +20,7 @@ from confman_tui.results.comparison.model import (
     SignificanceTest,
 )
 from confman_tui.results.comparison.unanswered import Understatements, understatements_of
+from confman_tui.results.manifest import CountingRules
 from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.joint_test import ERROR_RATE, MetricSamples, adjusted_p_values, has_enough_runs
@@ -81,18 +81,12 @@ class Sample:
     lower_bounds: tuple[str, ...] = ()
     """The names of the metrics whose true value may be higher."""
     understatements: Understatements = field(default_factory=dict, kw_only=True)
-    rps_by_earlier_rule: float | None = None
-    """The throughput as 0.9.0 would have computed it; None for a run of 0.9.0 or earlier, which needs no such value."""
     conditions: RunConditions | None = None
     """Set for the runs of a scenario that ``compare`` reads."""
     load_stood_still: bool = False
     """Whether the load generator was paused, or this machine slept, during the run."""
-    outcome: RunOutcome | None = None
-    """Set for runs of 0.10.0 or later, from which `earlier_rule` can recompute the throughput."""
-    may_count_queue: bool = False
-    """Whether the run is of 0.10.0 or earlier, which could count the requests still queued at its end as throughput."""
-    has_adjusted_window: bool = True
-    """False for a run of 0.11.0 or earlier."""
+    counting_rules: CountingRules = field(default_factory=dict, kw_only=True)
+    """As in the run's manifest."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
@@ -105,7 +99,7 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
         values["peak_memory_bytes"] = None  # the memory of a user's node also holds all that it did before the run
     if result.load_standstills:
         values[FAILURE_RATE.name] = None  # the requests that span a standstill time out
-    sample = Sample(
+    return Sample(
         values,
         outcome.started,
         _none_if_negative(result.entries_before),
@@ -114,15 +108,11 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
         understatements=understatements_of(result),
         load_stood_still=bool(result.load_standstills),
     )
-    if outcome.window_s is not None and result.duration_s:  # runs of 0.9.0 or earlier have no window
-        successes_with_warmup = outcome.requests - outcome.failures + outcome.ok_from_warmup
-        sample = replace(sample, rps_by_earlier_rule=successes_with_warmup / result.duration_s, outcome=outcome)
-    return sample
 
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
-    """Return a sample per repeat. In runs of 0.9.0 or earlier, only the last has all percentiles."""
-    if result.parts and result.outcome.window_s is not None:
+    """Return a sample per repeat. If the repeats' own results were not recorded, only the last has all metrics."""
+    if result.parts:
         return tuple(latest_run_sample(part) for part in result.parts)
     samples = [_repetition_sample(result, run) for run in result.repeats[:-1]]
     samples.append(latest_run_sample(result))

@@ -37,8 +37,7 @@ class ComparisonVerdict(StrEnum):
     LOWER_BOUND = "only a lower bound"
     """The lower of the two values may really be the higher one."""
     RULES_DIFFER = "measured differently"
-    """The slower side is of a release that also counted start-up or warm-up as latency. Or only one side counted the
-    probe's writes as throughput that is back."""
+    """Only some of the runs followed a rule of counting that could have changed the metric."""
 
 
 UNDECIDED_VERDICTS = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
@@ -106,6 +105,7 @@ class NoteRank(IntEnum):
     FAILED_BASELINE = auto()
     COLD_SIDE = auto()
     SKIPPED_SUITE = auto()
+    RULES = auto()
     NODE_TIMINGS = auto()
     HANDICAP = auto()
     FLAWED_RUN = auto()

@@ -21,7 +21,6 @@ import msgspec
 from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.write_verdict import Verification
-from confman_tui.results.comparison import earlier_rule
 from confman_tui.results.comparison.conditions import conditions_of
 from confman_tui.results.comparison.disturbances import faults_by_key, load_changes
 from confman_tui.results.comparison.metrics import (
@@ -78,20 +77,14 @@ class PooledSamples(msgspec.Struct):
     def is_drill(self) -> bool:
         return self.manifests[0].kind is RunKind.DRILL
 
-    def use_oldest_rule(self, all_samples: Sequence[Sample]) -> None:
-        """Recompute this side's throughputs as the oldest release among ``all_samples``, those of both sides, did.
-        Releases have computed throughput in different ways, which `earlier_rule` lists."""
-        self.samples = earlier_rule.by_oldest_rule(self.samples, all_samples, self.manifests[0])
-
     def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
         """Add a saved run's samples, each with what only the manifest knows: when the run started, which repeats
-        belong together, and by which rules its release has computed the throughput."""
+        belong together, and by which rules they were counted."""
         self.manifests.append(manifest)
         invocation = manifest.group or manifest.id
-        may_count_queue = manifest.may_count_queue_and_probe
+        rules = manifest.counting_rules
         for sample in samples:
-            sample = replace(sample, started=manifest.started, invocation=invocation, may_count_queue=may_count_queue)
-            self.samples.append(replace(sample, has_adjusted_window=manifest.has_adjusted_window))
+            self.samples.append(replace(sample, started=manifest.started, invocation=invocation, counting_rules=rules))
 
 
 def pool_runs(runs: Sequence[SavedRun]) -> PooledSamples:

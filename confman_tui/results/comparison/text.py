@@ -4,7 +4,7 @@ A `RunComparison` compares the old and the new runs of one scenario. Each of its
 better, worse and no difference, a row's verdict can be:
 
 - *undecided*: the runs are too few or too unlike to decide;
-- *withheld*: it was better or worse, but something other than the change can explain that, such as failed requests.
+- *withheld*: something other than the change, such as failed requests, can explain the difference or hide one.
 """
 
 from __future__ import annotations

@@ -3,43 +3,55 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from confman_tui.core.paths import MANIFEST_NAME
-from confman_tui.results.manifest import SCHEMA_VERSION, Manifest, fix_legacy_drill_reason
+from confman_tui.results.manifest import SCHEMA_VERSION, Manifest, manifest_document
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
 from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.migrations.manifests import upgraded_manifest
 
 FILE_NAME = MANIFEST_NAME
 
 
 def write_manifest(folder: Path, manifest: Manifest) -> None:
     """Replace ``run.json`` atomically. Raises ResultsError."""
-    write_json(folder / FILE_NAME, to_json(manifest))
+    write_json(folder / FILE_NAME, to_json(manifest_document(manifest)))
+
+
+def write_label(folder: Path, label: str) -> None:
+    """Change the label in ``run.json``, whose other fields stay as they were saved. Raises ResultsError."""
+    with _reading(folder) as document:
+        write_json(folder / FILE_NAME, {**document, "label": label})
 
 
 def read_manifest(folder: Path) -> Manifest:
     """Read a run's manifest, with the folder's name as its ID and without unknown fields. Raises ResultsError."""
+    with _reading(folder) as document:
+        document["id"] = folder.name
+        version = document.get("schema_version")
+        if isinstance(version, int) and version > SCHEMA_VERSION:
+            document = _known_fields(document)
+        return from_json(upgraded_manifest(document, folder), Manifest)
+
+
+@contextmanager
+def _reading(folder: Path) -> Iterator[dict[str, Any]]:
+    """Yield the saved JSON, and raise ResultsError if it turns out to be invalid."""
     path = folder / FILE_NAME
     try:
         document = read_json(path, "run")
         if not isinstance(document, dict):
             raise TypeError("no object")
-        return manifest_from({**document, "id": folder.name})
+        yield document
     except INVALID_DOCUMENT_ERRORS as error:
         why = "is broken" if isinstance(error, json.JSONDecodeError) else "is not the file of a saved run"
         raise ResultsError(f"{path} {why}, so the run is left out") from error
-
-
-def manifest_from(document: dict[str, Any]) -> Manifest:
-    """Parse a manifest; raises one of `INVALID_DOCUMENT_ERRORS` if it is invalid."""
-    version = document.get("schema_version")
-    if isinstance(version, int) and version > SCHEMA_VERSION:
-        document = _known_fields(document)
-    return fix_legacy_drill_reason(from_json(document, Manifest))
 
 
 def _known_fields(document: dict[str, Any]) -> dict[str, Any]:

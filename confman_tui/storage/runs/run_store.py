@@ -12,23 +12,21 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.errors import UsageError
 from confman_tui.history.finding import Finding
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
-from confman_tui.results.reasons.excuses import OVERLOAD_CODES
 from confman_tui.results.related_runs import RelatedRuns, without_copies
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.suites import SUITE, Suite, suites_among
-from confman_tui.results.verdict import State
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import read_timeline
 from confman_tui.storage.migrations.loose_results import copy_loose_results
-from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
+from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_label
 from confman_tui.storage.runs.result_files import read_drill, read_series, read_summary
 from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
@@ -114,24 +112,10 @@ class StoredRun(msgspec.Struct, frozen=True):
 
 
 def read_manifest_with_verdict(folder: Path) -> Manifest:
-    """Read a manifest, and correct the verdict that an earlier version has saved in it. Raises ResultsError.
-
-    - Up to 0.3.0, a capacity search's trial at too high a rate was saved as failed. The search tries such rates on
-      purpose, so the trial is only over the limit.
-    - Up to 0.3.0, a run that was stopped in its warm-up, before any measured request, was saved as failed too.
-    - Early versions saved no state at all.
-
-    In the last two cases, the verdict is derived again from the run's result. The manifest stays as it is if the run is
-    incomplete, or if its result can't be read. No file is changed.
-    """
-    manifest = _with_capacity_bound(read_manifest(folder), folder)
-    metrics = manifest.metrics
-    overloaded = metrics.state == State.FAILED and metrics.exit_code in OVERLOAD_CODES
-    unmeasured = overloaded and manifest.stopped_early and metrics.requests == 0
-    if overloaded and not unmeasured and _is_capacity_trial(manifest, folder):
-        metrics = msgspec.structs.replace(metrics, state=State.OVER_LIMIT.value, exit_code=EXIT_OK)
-        return msgspec.structs.replace(manifest, metrics=metrics)
-    if (metrics.state and not unmeasured) or not manifest.complete:
+    """Read a manifest and, if its run is complete but has no verdict, derive that from the run's result. The verdict
+    stays missing if the result can't be read. No file is changed. Raises ResultsError."""
+    manifest = read_manifest(folder)
+    if manifest.metrics.state or not manifest.complete:
         return manifest
     run = StoredRun(manifest, folder)
     try:
@@ -140,29 +124,7 @@ def read_manifest_with_verdict(folder: Path) -> Manifest:
         return manifest
     if ended is None:
         return manifest
-    return msgspec.structs.replace(manifest, metrics=with_verdict_of(metrics, ended))
-
-
-def _with_capacity_bound(manifest: Manifest, folder: Path) -> Manifest:
-    """Add ``rps`` to the lower bounds of a capacity search that did not reach the cluster's limit. The manifest does
-    not say so; only the search's own result file does."""
-    metrics = manifest.metrics
-    if not manifest.objective or metrics.rps is None:
-        return manifest
-    try:
-        series = StoredRun(manifest, folder).series()
-    except ResultsError:
-        return manifest
-    if series is None or series.capacity is None or not series.capacity.is_lower_bound:
-        return manifest
-    metrics = msgspec.structs.replace(metrics, lower_bounds=(*metrics.lower_bounds, "rps"))
-    return msgspec.structs.replace(manifest, metrics=metrics)
-
-
-def _is_capacity_trial(step: Manifest, folder: Path) -> bool:
-    with contextlib.suppress(ResultsError, ValueError):
-        return bool(step.parent and read_manifest(folder.with_name(step.parent)).objective)
-    return False
+    return msgspec.structs.replace(manifest, metrics=with_verdict_of(manifest.metrics, ended))
 
 
 class RunStore(msgspec.Struct):
@@ -206,7 +168,7 @@ class RunStore(msgspec.Struct):
         return [self.corrected(manifest, self.folder / manifest.id) for manifest in manifests]
 
     def corrected(self, manifest: Manifest, folder: Path) -> Manifest:
-        """Return the manifest as it is listed. A subclass corrects verdicts whose rules this package doesn't know."""
+        """Return the manifest as it is listed. A subclass derives missing verdicts that this package can't."""
         return manifest
 
     def find(self, reference: str) -> StoredRun:
@@ -271,7 +233,7 @@ class RunStore(msgspec.Struct):
         """Set the label of a run or of all runs of a suite, or remove it if ``text`` is empty. Raises UsageError."""
         suite = self.find_suite(id)
         for run in self.stored(suite.runs) if suite else [self.find(id)]:
-            write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
+            write_label(run.folder, text)
 
     def remove(self, ids: Iterable[str]) -> tuple[str, ...]:
         return remove_runs(self.select_for_removal(ids))

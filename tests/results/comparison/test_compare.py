@@ -6,6 +6,7 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from confman_tui import __version__
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.measurement.histogram import LatencyCounts, encode
@@ -183,7 +184,7 @@ def test_unknown_properties_count_as_equal_and_lesser_differences_are_notes(tmp_
     notes = compare_runs([old], [new]).notes
     assert "they differ in --poll-timeout: 0.39 s against 2 s" in notes
     assert "they differ in warm-up: 0 s against 2 s" in notes
-    assert "they differ in confman-tui: 0.2.0 against 0.3.0" in notes
+    assert f"they differ in confman-tui: {__version__} against 0.3.0" in notes
     assert any("15.0 against 30.0 s" in note for note in notes)
 
 

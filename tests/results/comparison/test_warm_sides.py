@@ -8,7 +8,6 @@ from confman_tui.presentation.building.comparisons import intro_lines
 from confman_tui.presentation.tables.result_notes import comparison_line
 from confman_tui.results.comparison.compare import compare_results, compare_runs
 from confman_tui.results.comparison.new_nodes import cold_sides
-from confman_tui.results.comparison.warm_sides import warmth_of
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.warmth import Warmth
 from confman_tui.storage.previous_run import compared_with
@@ -19,7 +18,7 @@ from tests.support.suite_runs import repeats, run
 WARM = {"warmth": Warmth.WARM, "commits_before": 1}
 COLD = {"warmth": Warmth.COLD, "commits_before": 1}
 RELEASED = {"schema_version": 10}
-RELEASED_WARM = {**RELEASED, "commits_before": 1500}
+RELEASED_WARM = {**RELEASED, "warmth": Warmth.WARM, "commits_before": 1500}
 READS = {"totals": {"reads_ok": 1000, "writes_ok": 0}}
 
 
@@ -31,23 +30,6 @@ def on_nodes(started_s, age_s=100, **changes):
 def with_warmth(pair, warmth=Warmth.WARM):
     saved, measured = pair
     return structs.replace(saved, warmth=warmth, warmup_s=60.0), measured  # so that unknown nodes are not cold
-
-
-@pytest.mark.parametrize(
-    ("changes", "is_warm"),
-    [
-        (RELEASED_WARM, True),
-        ({**RELEASED_WARM, "cluster": ClusterInfo(demo=True, launch="confman", nodes_started=START - 100)}, True),
-        ({**RELEASED, "commits_before": 999}, False),
-        (RELEASED, False),
-        pytest.param({**RELEASED_WARM, "age_s": 20}, False, id="one node was just restarted"),
-        pytest.param({**RELEASED_WARM, "cluster": ClusterInfo()}, False, id="no start time"),
-        pytest.param({**RELEASED_WARM, "cluster": ClusterInfo(demo=True, nodes_started=1.0)}, False, id="the demo"),
-        pytest.param({"commits_before": 1500}, False, id="recorded as unknown"),
-    ],
-)
-def test_a_run_of_an_earlier_release_is_warm_by_its_commits(changes, is_warm):
-    assert warmth_of(on_nodes(0, **changes)) is (Warmth.WARM if is_warm else Warmth.UNKNOWN)
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Failures, lower bounds and the rule of earlier releases are never shown as a change in speed."""
+"""Failures and lower bounds are never shown as a change in speed."""
 
 from dataclasses import replace
 
@@ -8,29 +8,24 @@ import pytest
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.histogram import LatencyCounts, encode
-from confman_tui.measurement.outcome import OperationOutcome, UncorrectedLatencies
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.text import value_texts
-from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.previous_run import compared_with
-from tests.support.compared_runs import in_turn, keep, keep_drill, manifest, result_of_seed, rounds_of
+from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
 from tests.support.experiments import drifting_pairs, experiment_of, text_of
 from tests.support.result_samples import as_repeats
 
 
-def run_of(seed, *, slower=1.0, tail=1.0, failures=0, waited_s=0.0, **of_outcome):
+def run_of(seed, *, slower=1.0, tail=1.0, failures=0, **of_outcome):
     run = result_of_seed(seed, slower=slower, tail=tail)
     counts = {"requests": run.outcome.requests + failures, "failures": failures}
-    outcome = replace(run.outcome, ended=run.outcome.ended + waited_s, **counts, **of_outcome)
-    return replace(run, outcome=outcome, duration_s=run.duration_s + waited_s)
+    return replace(run, outcome=replace(run.outcome, **counts, **of_outcome))
 
 
-def side(folder, first_seed, count=6, saved=None, **changes):
+def side(folder, first_seed, count=6, **changes):
     seeds = range(first_seed, first_seed + count)
-    return [
-        keep(folder, f"run-{seed}", run_of(seed, **changes), started=in_turn(seed), **saved or {}) for seed in seeds
-    ]
+    return [keep(folder, f"run-{seed}", run_of(seed, **changes), started=in_turn(seed)) for seed in seeds]
 
 
 @pytest.mark.parametrize("count", [3, 6])
@@ -91,80 +86,6 @@ def test_a_lower_bound_is_not_better_in_an_experiment():
     samples = (*others, msgspec.structs.replace(last, measurements=(cut_off,)))
     (comparison,) = ExperimentResult(msgspec.structs.replace(experiment, samples=samples)).comparisons
     assert comparison.metrics[0].verdict == "only a lower bound"
-
-
-@pytest.mark.parametrize(("slower", "verdict"), [(1.0, "no difference shown"), (1.3, "worse")])
-def test_the_measured_window_is_no_change_from_a_release_without_one(tmp_path, slower, verdict):
-    old = side(tmp_path, 0, saved={"schema_version": 7}, waited_s=10)
-    new = side(tmp_path, 10, slower=slower, waited_s=10, window_s=15.0, final_wait_s=10.0)
-    assert new[0].result().outcome.rps > old[0].result().outcome.rps
-    assert compare_runs(old, new).metric("rps").verdict == verdict
-
-
-@pytest.mark.parametrize(("rate", "verdict"), [(100.0, "measured differently"), (None, "better")])
-def test_the_start_up_in_an_open_loops_tail_of_such_a_release_is_no_change(tmp_path, rate, verdict):
-    old = side(tmp_path, 0, saved={"schema_version": 7, "rate": rate}, tail=3)
-    new = side(tmp_path, 10, saved={"rate": rate}, window_s=15.0)
-    assert compare_runs(old, new).metric("p99_us").verdict == verdict
-
-
-def ended_with(seed, *, ok, backlog=0, after_window=0, wait_s=1.6, is_open=False):
-    """Return a run of 4 s with so many successful writes."""
-    run = result_of_seed(seed)
-    percentiles = {name: getattr(run.outcome, name) for name in ("p50_us", "p95_us", "p99_us", "p999_us", "max_us")}
-    ok += seed % 3
-    outcome = replace(
-        run.outcome,
-        requests=ok,
-        writes_ok=ok,
-        reads_ok=0,
-        window_s=4.0,
-        final_wait_s=wait_s,
-        ok_after_window=after_window,
-        operations={OperationKind.PUT: OperationOutcome(ok, 0, "", backlog, **percentiles)},
-        uncorrected=UncorrectedLatencies("", **UncorrectedLatencies.percentiles_in(run.outcome)) if is_open else None,
-    )
-    return replace(run, outcome=outcome)
-
-
-@pytest.mark.parametrize(
-    ("is_open", "old", "new", "verdict"),
-    [
-        (False, {"ok": 280}, {"ok": 280, "backlog": 80}, "no difference shown"),
-        (False, {"ok": 280}, {"ok": 180, "backlog": 80}, "worse"),
-        (True, {"ok": 250}, {"ok": 250, "backlog": 50}, "no difference shown"),
-        (True, {"ok": 400, "backlog": 250}, {"ok": 400, "backlog": 200, "after_window": 250}, "no difference shown"),
-        (True, {"ok": 400, "wait_s": 0.01}, {"ok": 400, "backlog": 200, "after_window": 200}, "worse"),
-    ],
-    ids=["same queue", "slower queue", "sheds load", "growing queue, far away", "overloaded only now"],
-)
-def test_leaving_out_a_queue_is_no_change_from_a_release_that_counted_it(tmp_path, is_open, old, new, verdict):
-    def saved(seeds, counts, version):
-        runs = {seed: ended_with(seed, is_open=is_open, **counts) for seed in seeds}
-        return [keep(tmp_path, f"run-{n}", run, started=in_turn(n), schema_version=version) for n, run in runs.items()]
-
-    compared = compare_runs(saved(range(6), old, 8), saved(range(10, 16), new, 9))
-    assert compared.metric("rps").verdict == verdict
-
-
-@pytest.mark.parametrize(("version", "backlog", "is_compared"), [(8, 80, False), (8, 0, True), (9, 80, True)])
-def test_a_result_shows_no_change_from_a_previous_run_that_counted_its_queue(version, backlog, is_compared):
-    old = manifest("old", schema_version=version), ended_with(0, ok=280)
-    new = manifest("new"), ended_with(0, ok=280, backlog=backlog)
-    assert (compared_with(old, new).comparison is not None) == is_compared
-
-
-@pytest.mark.parametrize(("version", "verdict"), [(8, "measured differently"), (9, "worse")])
-def test_leaving_out_the_probe_is_no_change_in_the_time_until_throughput_is_back(tmp_path, version, verdict):
-    def drill(seed, slower, **saved):
-        (round_,) = rounds_of(seed, 1, slower=slower)
-        election = replace(round_.election, recover90_s=round_.election.first_write_s)
-        rounds = (replace(round_, election=election),)
-        return keep_drill(tmp_path, f"drill-{seed}", rounds, started=in_turn(seed), **saved)
-
-    old = [drill(seed, 1, schema_version=version) for seed in range(6)]
-    compared = compare_runs(old, [drill(seed, 2) for seed in range(10, 16)])
-    assert (compared.metric("recover90_s").verdict, compared.metric("first_write_s").verdict) == (verdict, "worse")
 
 
 @pytest.mark.parametrize(("cause", "verdict"), [(Cause.TIMEOUT, "only a lower bound"), (Cause.ERROR_STATUS, "better")])

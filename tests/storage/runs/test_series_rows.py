@@ -13,7 +13,7 @@ from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
-from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
+from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics, series_run_metrics
 from confman_tui.results.model import SeriesKind
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.thresholds.evaluation import check_value
@@ -60,7 +60,9 @@ def test_a_search_is_listed_as_a_lower_bound_unless_it_found_the_limit(tmp_path,
     trials = (Trial(100, TrialOutcome.SUSTAINED), Trial(200, TrialOutcome.SUSTAINED), Trial(200, last))
     capacity = Capacity("p99 < 50 ms", "reads/s", (*trials, trials[-1]))
     series = result_samples.user_series({1: 100, 2: 200, 3: 200, 4: 200}, kind=SeriesKind.CAPACITY, capacity=capacity)
-    folder = kept(tmp_path, kind=RunKind.SERIES, objective=capacity.objective, metrics=ManifestMetrics(rps=100.0))
+    metrics = ManifestMetrics(rps=100.0, lower_bounds=series_run_metrics(series).lower_bounds)
+    assert ("rps" in metrics.lower_bounds) == listed.startswith("≥")
+    folder = kept(tmp_path, kind=RunKind.SERIES, objective=capacity.objective, metrics=metrics)
     save_series(series, result_samples.settings_for(tmp_path), result_samples.CLUSTER, folder.path)
     assert f"  {listed}  " in said(tmp_path, "runs")
     shown = said(tmp_path, "runs", "show", "latest").splitlines()
@@ -117,7 +119,7 @@ def test_a_repeat_stopped_in_its_warmup_does_not_fail_the_earlier_ones():
 
 def test_a_warmup_stop_that_an_earlier_release_saved_as_failed_is_listed_as_inconclusive(tmp_path):
     old = ManifestMetrics(requests=0, state="failed", exit_code=1, reasons=("no request succeeded",))
-    kept(tmp_path, 0, stopped(), stopped_early=True, metrics=old)
+    kept(tmp_path, 0, stopped(), stopped_early=True, metrics=old, schema_version=2)
     assert "  inconclusive: stopped in warm-up" in said(tmp_path, "runs")
 
 

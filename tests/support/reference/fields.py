@@ -50,11 +50,17 @@ OBJECTS = {
         "experiment": "experiment",
         "hunt": "hunt",
     },
-    "manifest": {"watch_reasons": "reason", "command.findings": "finding"},
+    "manifest": {
+        "watch_reasons": "reason",
+        "command.findings": "finding",
+        "figures.violation_counts": "violation count",
+        "command.violation_counts": "violation count",
+    },
     "experiment": {
         "comparisons": "comparison",
         "samples[].reasons": "reason",
         "samples[].findings": "finding",
+        "samples[].violation_counts": "violation count",
         "troubles": "reason",
     },
     "hunt": {

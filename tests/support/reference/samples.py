@@ -38,6 +38,7 @@ from confman_tui.history import jepsen
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import client_count_marker
+from confman_tui.history.violation_count import ViolationCount
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.hunt.json_file import hunt_document
 from confman_tui.hunt.model import Hunt, HuntTrial
@@ -52,7 +53,7 @@ from confman_tui.results.comparison.compare import compare_results
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import locustfile_finding
-from confman_tui.results.manifest import Manifest
+from confman_tui.results.manifest import Manifest, manifest_document
 from confman_tui.results.model import DrillResult, ScenarioResult, SeriesKind
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.results.run_kind import RunKind
@@ -185,13 +186,16 @@ def _results(folder: Path) -> Samples:
 
 
 def _saved_runs(folder: Path) -> Samples:
-    yield "manifest", to_json(full(Manifest))
+    yield "manifest", to_json(manifest_document(full(Manifest)))
     reasons = (full(ExitReason),)
     parts = {"differences": Difference, "log_mentions": LogMention, "retaken": RetakenPair}
     more = {name: (full(kind),) for name, kind in parts.items()}
     experiment = experiment_of(
         drifting_pairs(6), reasons={"A1": reasons}, troubles=reasons, fingerprints=("a", "b"), **more
     )
+    first, *others = experiment.samples
+    first = msgspec.structs.replace(first, violation_counts=(full(ViolationCount),))
+    experiment = msgspec.structs.replace(experiment, samples=(first, *others))
     saved = StoredRun(full(Manifest, kind=RunKind.EXPERIMENT), keep_experiment(folder / "ab", experiment))
     yield "runs show", json.loads(run_details_json(saved))
     trial = full(HuntTrial, number=1, why_not_counted="")
@@ -206,7 +210,7 @@ def _saved_runs(folder: Path) -> Samples:
         (damaged / name).write_text("{")
     store = RunStore(folder)
     listed = json.loads(list_runs(store, replace(settings_for(folder), json=True, scenario_names=())))
-    yield "runs", {**listed, "runs": [to_json(full(Manifest))]}
+    yield "runs", {**listed, "runs": [to_json(manifest_document(full(Manifest)))]}
     for kind, where in (("scenario", damaged), ("scenario", folder), ("drill", folder), ("sweep", folder)):
         manifest = full(
             Manifest, kind=RunKind(kind), tier="small", scenario="write-10u" if kind == "scenario" else kind

@@ -1,0 +1,1 @@
+"""The steps for `run.json` and `experiment.json`."""
