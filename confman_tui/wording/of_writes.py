@@ -183,14 +183,15 @@ class SwapsCountedWording(Wording[SwapsCounted]):
         counts = in_brackets(_swap_counts(found))
         if found.unread_nodes:
             counts += f"; {found.unread_nodes} node{plural_s(found.unread_nodes)} could not be read"
+        label = found.violation_count.label if found.violation_count else found.word
         if found.diverged:
             differ = "1 counter differs" if found.diverged == 1 else f"{found.diverged:,} counters differ"
             diverged = f"{differ} on {nodes_text(found, names)}{counts}"
-            return f"{label_of(found.word)}, and {diverged}" if found.lost or found.doubled else diverged
+            return f"{label}, and {diverged}" if found.lost or found.doubled else diverged
         if found.was_partly_read and not (found.lost or found.doubled):
             return f"the final values are unknown: nodes had not caught up, or could not be read{counts}"
         if found.lost or found.doubled:
-            return f"{label_of(found.word)}{counts}"
+            return f"{label}{counts}"
         if found.is_complete and found.swapped:
             return f"no update lost or doubled{counts}"
         return f"{'no swap succeeded' if found.is_complete else 'the final values were not read'}{counts}"

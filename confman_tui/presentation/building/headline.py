@@ -53,7 +53,7 @@ from confman_tui.results.statistics.drill_rounds import downtimes, drill_headlin
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.thresholds.text import current_value_text, metric_text
 from confman_tui.results.tree import runs_in
-from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
+from confman_tui.results.verdict import State, Verdict, label_of, reason_label, verdict_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
 
 TONE_BY_STATE: dict[State, Tone] = {**dict.fromkeys(State, "warn"), State.PASSED: "good", State.FAILED: "bad"}
@@ -191,7 +191,9 @@ def _failed_threshold_text(verdict: Verdict, results: Sequence[ScenarioResult]) 
 def _other_failures_text(verdict: Verdict) -> str:
     """Name the failures that are neither the badge's reason nor follow from another."""
     words = dict.fromkeys(reason.word for reason in verdict.failures if reason.cause is None)
-    others = [label_of(word, verdict.bottleneck) for word in words if word != verdict.main_reason]
+    others = [
+        label_of(word, verdict.bottleneck, verdict.violation_counts) for word in words if word != verdict.main_reason
+    ]
     return f"also {name_list(others)}" if others else ""
 
 
@@ -458,4 +460,4 @@ def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[P
         is_said_elsewhere = is_main_reason or finding.check in (DURABILITY, *consequences)
         if finding.exit_code and finding.brief and not is_said_elsewhere:
             topic = Topic.LOST_WRITES if finding.check == COUNTERS else Topic.OTHER
-            yield Phrase(topic, label_of(finding.brief))
+            yield Phrase(topic, reason_label(finding))

@@ -53,7 +53,7 @@ from confman_tui.presentation.tables.node_work import busy_applying_note, node_t
 from confman_tui.results.model import LOCUSTFILE_CHECK, ScenarioResult
 from confman_tui.results.pacing import THINK_TIME, pace_text
 from confman_tui.results.tree import AnyResult, runs_in
-from confman_tui.results.verdict import VerdictReason, finding_label, label_of
+from confman_tui.results.verdict import VerdictReason, finding_label, reason_label
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
 from confman_tui.wording.base import in_brackets
 from confman_tui.wording.check_prefix import with_check_prefix
@@ -275,7 +275,7 @@ def _reason_remark(
     places = [reason.part] if with_part and reason.part else []
     if reason.repeats:
         places.append(f"run {name_list(map(str, reason.repeats))}")
-    labels = [label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences]
+    labels = [reason_label(consequence.finding) for consequence in consequences]
     remark = replace(remark, where=", ".join(places), consequences=_distinct(labels), run_id=reason.run_id)
 
     if status == "warning":

@@ -20,7 +20,7 @@ from confman_tui.presentation.page import Badge, Headline, ResultPage, Tone
 from confman_tui.printing.event_printer import Printer
 from confman_tui.results.command import CommandResult
 from confman_tui.results.metrics import BY_NAME
-from confman_tui.results.verdict import label_of, verdict_from_reasons
+from confman_tui.results.verdict import label_of
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ShownExperiment
@@ -81,7 +81,7 @@ class ExperimentFollower(RunnerPresenter):
             self.end_step(runs, f"{place} · {_NOT_COUNTED}", "warn", {"verdict": _NOT_COUNTED})
             return
         sample = experiment.samples[-1]
-        verdict = verdict_from_reasons(sample.reasons)
+        verdict = sample.verdict
         cells = {"verdict": str(verdict)}
         for load in experiment.loads:
             if (value := sample.values_of(load.name).get(load.main_metric)) is not None:
