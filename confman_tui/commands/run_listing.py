@@ -15,8 +15,6 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any
 
-import msgspec
-
 from confman_tui.ab.page import experiment_page
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.commands.run_history import open_history_run
@@ -34,7 +32,7 @@ from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, ter
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.code_change import build_text
 from confman_tui.results.formatting import iso, one_line
-from confman_tui.results.manifest import Manifest
+from confman_tui.results.manifest import Manifest, manifest_document
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.related_runs import (
@@ -78,7 +76,7 @@ _TONES = {state.value: tone for state, tone in TONE_BY_STATE.items()}
 def list_runs(store: RunStore, settings: Settings) -> str:
     runs = store.runs(settings.scenario_names, settings.since, settings.label)
     if settings.json:
-        document: dict[str, Any] = {"runs": [msgspec.to_builtins(run) for run in runs]}
+        document: dict[str, Any] = {"runs": [manifest_document(run) for run in runs]}
         if store.problems:
             document["problems"] = list(store.problems)
         return json.dumps(document, indent=2)
@@ -240,7 +238,7 @@ def suite_details_text(store: RunStore, suite: Suite, *, verbose: bool = False) 
 
 
 def suite_details_json(suite: Suite) -> str:
-    return json.dumps({"suite": suite.id, "runs": msgspec.to_builtins(suite.runs)}, indent=2)
+    return json.dumps({"suite": suite.id, "runs": list(map(manifest_document, suite.runs))}, indent=2)
 
 
 def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
@@ -264,7 +262,7 @@ def _page_of_run_data(data: RunData) -> ResultPage:
 
 
 def run_details_json(run: StoredRun) -> str:
-    document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
+    document: dict[str, Any] = {"run": manifest_document(run.manifest), "folder": str(run.folder)}
     opened = OpenedRun(run)
     try:
         result = opened.read_result()

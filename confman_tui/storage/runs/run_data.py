@@ -17,7 +17,6 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import (
     ABORTED,
     Verdict,
-    label_of,
     reasons_of,
     verdict_from_reasons,
     verdict_of,
@@ -146,9 +145,7 @@ def saved_verdict(manifest: Manifest) -> Verdict:
         )
     if manifest.watch_findings:
         return verdict_of_reasons(reasons_of(manifest.watch_findings))
-    code = manifest.metrics.exit_code or 0
-    labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.metrics.reasons)
-    return verdict_from_reasons(manifest.watch_reasons or labels)  # earlier versions saved only the labels
+    return verdict_from_reasons(manifest.watch_reasons)
 
 
 def _read_run_environment(run: StoredRun) -> dict[str, Any]:
