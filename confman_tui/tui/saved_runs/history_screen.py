@@ -244,11 +244,6 @@ class HistoryScreen(Dialog[None]):
         stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is None:
             return
-        if stored.manifest.has_newer_schema:  # fields that this version does not know would be lost
-            self._app_callbacks.show_toast(
-                "A newer version of this program wrote the run: only that can label it.", "warning"
-            )
-            return
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:

@@ -214,8 +214,6 @@ async def test_damaged_folders_and_those_of_newer_versions_are_reported_and_the_
         assert isinstance(board.app.screen, HistoryScreen)
         await board.press("home")
         assert "written by a newer version of this program" in board.text()
-        await board.press("l")
-        assert "only that can label it" in board.toasts()[-1]
         await board.press("enter")
         await works(board, lambda: board.app.screen is not screen, "the newer run opened")
 
