@@ -39,7 +39,7 @@ from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.measurement.failure_causes import Cause
-from confman_tui.systems.interface import HttpRequest, Meaning, Outcome
+from confman_tui.systems.interface import HttpRequest, Meaning, ResponseOutcome
 from confman_tui.systems.refusals import outcome_of
 
 _UNCOMPRESSED = (None, b"", b"identity")
@@ -221,7 +221,7 @@ class UserRequestSender:
             self._first_node = node
             self._on_rerouted(node)
 
-    def _failure_of(self, status: int, body: bytes, outcome: Outcome) -> RequestFailure:
+    def _failure_of(self, status: int, body: bytes, outcome: ResponseOutcome) -> RequestFailure:
         return self._context.failure_of_response(self.node, self.prepared.request, status, body, outcome)
 
     def _log_in(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:

@@ -443,12 +443,6 @@ class ForwardsReads(Protocol):
     def local_entries(self, namespace: str) -> Listing[Entry]: ...
 
 
-# Released names that implementations of `System` use. Type checkers would not find them in `confman_tui.core.moved`.
-Request = HttpRequest
-Outcome = ResponseOutcome
-Series = MetricSelector
-
-
 def json_object_or_empty(body: bytes | None) -> dict[str, Any]:
     try:
         parsed = json.loads(body or b"")

@@ -12,7 +12,6 @@ import random
 import subprocess
 import sys
 import time
-from dataclasses import replace
 from functools import partial
 from itertools import cycle
 from math import inf
@@ -84,13 +83,12 @@ def import_load_with(clock):
 
 
 def plan_of(job, operation):
-    from confman_tui.load.run_model import RunPlan  # as older versions name it
-
+    from confman_tui.measurement.plan import RunPlan
     from confman_tui.settings.scenarios import Target
     from confman_tui.settings.workload import Workload
     from confman_tui.systems.interface import Access
 
-    plan = RunPlan(
+    return RunPlan(
         scenario=operation,
         users=USERS,
         duration_s=None,
@@ -103,10 +101,8 @@ def plan_of(job, operation):
         access=Access(job["system"]),
         payload_bytes=job["value_bytes"],
         seeded_bytes=job["value_bytes"],
+        check_values="all",
     )
-    if hasattr(plan, "check_values"):  # since 0.7.0
-        return replace(plan, check_values="all")
-    return plan
 
 
 def program(clock, plan, node, count):

@@ -107,7 +107,7 @@ def compare(system, given, folder):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("python", nargs="?", help="of an environment that has another version, 0.6.0 or later")
+    parser.add_argument("python", nargs="?", help="of an environment that has another version with the same modules")
     parser.add_argument("--system", choices=("confman", "etcd"), action="append", help="instead of both")
     parser.add_argument("--profiles", type=Path, metavar="FOLDER", help="keep the profiles, for callgrind_annotate")
     parser.add_argument("--quick", action="store_true", help="too few requests to quote the counts")

@@ -382,9 +382,9 @@ NODE = "http://10.0.0.7:2379"
 COMMANDED = """
 import sys, time
 from confman_tui.faults.external_nodes import ExternalNodes
-from confman_tui.settings.faults.injection import FaultKind, FaultMeans
+from confman_tui.settings.faults.injection import FaultKind, FaultInjectionMethods
 commands = {FaultKind.PAUSE: sys.argv[1] + " pause {port}", FaultKind.RESUME: sys.argv[1] + " resume {port}"}
-ExternalNodes((sys.argv[2],), FaultMeans(commands=commands)).pause(sys.argv[2])
+ExternalNodes((sys.argv[2],), FaultInjectionMethods(commands=commands)).pause(sys.argv[2])
 print("asked", flush=True)
 time.sleep(60)
 """

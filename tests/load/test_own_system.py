@@ -16,7 +16,7 @@ from tests.support.load_runs import plan, replace
 OWN_SYSTEM = """
 import json
 
-from confman_tui.systems.confman import Confman
+from confman_tui.systems.builtin.confman import Confman
 
 
 class OwnRead:

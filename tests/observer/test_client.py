@@ -264,11 +264,11 @@ import asyncio
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.observer.client import Observer, ObserverOptions
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.cluster.polling_mode import WatchPace
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 
 async def main():
     stamp = SharedWriteTimes()
-    pace = WatchPace(1, 1, 0)
+    pace = MonitoringIntervals(1, 1, 0)
     options = ObserverOptions(("http://127.0.0.1:1",), "key", pace)
     observer = Observer(options, HistoryRecorder(), stamp, id, on_trouble=id)
     await observer.start()

@@ -85,7 +85,6 @@ def test_no_other_module_patches_a_library_or_inspects_its_caller():
             patching[str(path.relative_to(PACKAGE))] = patches
     assert patching == {
         "core/event_loop.py": {"os"},  # a function that fails under some kernels
-        "core/moved.py": {"sys.modules"},  # our own modules, by their old names
         "systems/registry.py": {"sys.modules"},  # the user's plug-in
     }
 

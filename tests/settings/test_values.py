@@ -6,10 +6,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.core.sizes import MAX_PAYLOAD
 from confman_tui.settings import values
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.themes import THEMES
-from confman_tui.settings.values import MAX_PAYLOAD, VerifyMode
+from confman_tui.settings.values import VerifyMode
 
 _duration = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _poll = values.seconds(0.02, 10.0, "20 ms to 10 s", default_unit="ms")

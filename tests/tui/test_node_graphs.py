@@ -10,7 +10,7 @@ from confman_tui.cluster.states import NodeState
 from confman_tui.core.sizes import MB
 from confman_tui.core.text.numbers import time_of_day
 from confman_tui.measurement.saturation import GeneratorSample
-from confman_tui.session.events import ClusterChanged, GeneratorWatched, MetricsScraped, NodesSampled
+from confman_tui.session.events import ClusterChanged, CpuUseSampled, MetricsScraped, NodesSampled
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
 from confman_tui.tui.charts.ticks import RowScale
 from confman_tui.tui.time_series.nodes import NodeStore
@@ -35,7 +35,7 @@ async def use_for_two_seconds(board, memory_mb, *snapshots):
             screen_lag_s=None,
             node_cpu={A: 0.37},
         )
-        board.session.emit(NodesSampled(now, (NodeUsage(A, memory_mb * MB, None),)), GeneratorWatched(cpu))
+        board.session.emit(NodesSampled(now, (NodeUsage(A, memory_mb * MB, None),)), CpuUseSampled(cpu))
     timings = NodeActivity(now - 2, now, applies=Durations(10, 25.0, 5.0, 10.0), flushes=Durations(2, 14.0, 5.0, 10.0))
     usage = (NodeUsage(A, memory_mb * MB, None),)
     await board.emit(
