@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass, fields, replace
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.settings.workload import Distribution, OperationKind, Workload
@@ -54,7 +54,7 @@ SWEEP_SCENARIOS = ("read-1u", "write-1u")
 """The scenarios that the ``sweep`` command measures at each key count. Reads come first, since they add no keys."""
 
 
-@dataclass(frozen=True, slots=True, init=False)
+@dataclass(frozen=True, slots=True)
 class Scenario:
     """A named load to benchmark: how many users send which workload, to which nodes and for how long."""
 
@@ -65,34 +65,10 @@ class Scenario:
     duration_s: float
     target: Target
     workload: Workload
-    in_suite: bool
+    in_suite: bool = False
     """Whether it is one of the default scenarios, which ``all`` runs in turn."""
     rate: float | None = None
     """Requests per second of an open loop, unless ``--rate`` is given. None: closed loop."""
-
-    def __init__(
-        self,
-        key: str,
-        name: str,
-        users: int,
-        duration_s: float,
-        target: Target,
-        write_share: float | None = None,
-        wait_s: tuple[float, float] | None = None,
-        in_suite: bool = False,
-        *,
-        workload: Workload | None = None,
-        rate: float | None = None,
-    ) -> None:
-        """Create a scenario. Instead of a ``workload``, pass ``write_share`` (the fraction of puts; the rest are gets)
-        and ``wait_s`` (the shortest and longest think time)."""
-        if workload is None or write_share is not None:
-            workload = Workload.put_get(write_share or 0.0, workload.think_s if workload else (0.0, 0.0))
-        if wait_s is not None:
-            workload = replace(workload, think_s=wait_s)
-        values = (key, name, users, duration_s, target, workload, in_suite, rate)
-        for field, value in zip(fields(self), values, strict=True):
-            object.__setattr__(self, field.name, value)
 
     @property
     def write_share(self) -> float:
@@ -111,15 +87,15 @@ class Scenario:
 _PACED_PUTS = ({OperationKind.PUT: 1.0}, (0.05, 0.1))
 _COUNTERS = Workload({OperationKind.CAS: 1.0}, (0.01, 0.05), keys=2)
 CATALOGUE: tuple[Scenario, ...] = (
-    Scenario("1", "write-1u", 1, 15.0, Target.LEADER, 1.0, (0.05, 0.1), in_suite=True),
-    Scenario("2", "write-10u", 10, 15.0, Target.LEADER, 1.0, (0.05, 0.1), in_suite=True),
-    Scenario("3", "read-1u", 1, 15.0, Target.ANY, 0.0, (0.0, 0.0), in_suite=True),
-    Scenario("4", "read-10u", 10, 15.0, Target.ANY, 0.0, (0.0, 0.0), in_suite=True),
-    Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, 0.2, (0.01, 0.05), in_suite=True),
-    Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, 1.0, (0.0, 0.0), in_suite=False),
-    Scenario("7", "cas-10u", 10, 15.0, Target.LEADER, workload=_COUNTERS),
-    Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, workload=Workload(*_PACED_PUTS, watchers=10)),
-    Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, workload=Workload(*_PACED_PUTS, leases=10)),
+    Scenario("1", "write-1u", 1, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
+    Scenario("2", "write-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)), in_suite=True),
+    Scenario("3", "read-1u", 1, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
+    Scenario("4", "read-10u", 10, 15.0, Target.ANY, Workload.put_get(0.0), in_suite=True),
+    Scenario("5", "mixed-10u", 10, 30.0, Target.ANY, Workload.put_get(0.2, (0.01, 0.05)), in_suite=True),
+    Scenario("6", "write-stress-10u", 10, 15.0, Target.LEADER, Workload.put_get(1.0)),
+    Scenario("7", "cas-10u", 10, 15.0, Target.LEADER, _COUNTERS),
+    Scenario("8", "watch-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, watchers=10)),
+    Scenario("9", "lease-10u", 10, 15.0, Target.LEADER, Workload(*_PACED_PUTS, leases=10)),
 )
 WATCHER_OR_LEASE_PER_USER = ("watch-10u", "lease-10u")
 """The scenarios that have as many watchers or leases as users."""
@@ -130,7 +106,7 @@ def scenario_from_workload(
     workload: Workload, users: int = 10, duration_s: float = 30.0, rate: float | None = None
 ) -> Scenario:
     target = Target.LEADER if workload.write_share == 1 else Target.ANY
-    return Scenario(WORKLOAD_HOTKEY, workload.name, users, duration_s, target, workload=workload, rate=rate)
+    return Scenario(WORKLOAD_HOTKEY, workload.name, users, duration_s, target, workload, rate=rate)
 
 
 def _ycsb(name: str, read_weight: float, update_weight: float) -> Scenario:

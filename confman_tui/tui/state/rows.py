@@ -21,12 +21,13 @@ from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload, shown_run_name
+from confman_tui.settings.workload import Workload
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.samples import has_a_rate as has_a_rate
 from confman_tui.tui.time_series.store import History
 
-DRILL_SCENARIO = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
+DRILL_SCENARIO = Scenario("e", "drill", 10, 0.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)))
 """The load of an election drill, shown as a row while the drill is running."""
 LIVE_HISTOGRAM_WINDOW_S = 15
 
