@@ -16,7 +16,6 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 
 CHECK = "observation"
-NOT_OBSERVED = Reason.NOT_OBSERVED
 
 
 class ClusterNotObserved(Statement, frozen=True):
@@ -34,7 +33,7 @@ class PartNotObserved(Statement, frozen=True):
     """One of our child processes was dead or stood still. The ``subject`` is what that process measures."""
 
     kind = "part_not_observed"
-    word = NOT_OBSERVED
+    word = Reason.NOT_OBSERVED
     seconds: float
     total_s: float
 

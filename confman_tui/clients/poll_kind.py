@@ -15,7 +15,6 @@ class PollKind(StrEnum):
     """The connection was closed or reset before the response was complete, or a proxy can't reach the node."""
     TIMEOUT = "timeout"
     UNKNOWN_SYSTEM = "not_confman"
-    NOT_CONFMAN = UNKNOWN_SYSTEM  # its released name
     """The response does not come from the expected system (Confman, etcd or any other)."""
     WRONG = "wrong"
     """The response has the system's format, but impossible values (a negative term, an unknown role)."""

@@ -159,7 +159,6 @@ class NodeState(StrEnum):
     """Accepts connections but does not respond."""
     UNKNOWN_SYSTEM = "not_confman"
     """Not recognised as a node of the expected system and cluster, or its certificate is not trusted."""
-    NOT_CONFMAN = UNKNOWN_SYSTEM  # its released name
     WRONG = "wrong"
     """Responds in the system's format with impossible values, or fails in any other way."""
     SERVER_ERROR = "server_error"

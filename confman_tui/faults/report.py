@@ -43,7 +43,6 @@ _MIN_LATE_RECOVERY_S = 2.0
 _MIN_OVERRUN_S = 2.0
 _MAX_OVERRUN_S = 10.0
 """A fault may last half as long again as was asked, within these bounds, before that is a warning."""
-NOT_INJECTED_LABEL = Reason.FAULT_NOT_INJECTED
 RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 

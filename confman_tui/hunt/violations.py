@@ -18,7 +18,7 @@ from confman_tui.checks.leaders import CHECK as LEADERS
 from confman_tui.checks.progress.progress_statements import MajorityWithoutWrites, NodeStuck, OperationFails
 from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, EXIT_SAVE_FAILED, Reason
-from confman_tui.faults.report import FAULTS_CHECK_NAME, NOT_INJECTED_LABEL
+from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.faults.statements import NotRecovered, RecoveredTooLate, WritesDidNotResume
 from confman_tui.history.finding import Finding
 from confman_tui.hunt.model import ViolationKind
@@ -87,7 +87,7 @@ def obstacle_in(run: ScenarioResult, *, needs_every_fault: bool) -> Finding | No
     fault that took effect is enough."""
     had_effect = any(fault.effect_s is not None for fault in run.faults)
     for reason in verdict_of(run).reasons:
-        if reason.word in (NOT_INJECTED_LABEL, Reason.FSYNC_NOT_TESTED):
+        if reason.word in (Reason.FAULT_NOT_INJECTED, Reason.FSYNC_NOT_TESTED):
             if needs_every_fault or not had_effect:
                 return reason.finding
         elif reason.code not in (EXIT_OK, EXIT_SAVE_FAILED):

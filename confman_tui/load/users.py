@@ -55,13 +55,6 @@ from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems.plugins.guard import PluginCallError
 
-_, READ_NAME = LOCUST_ROWS[OperationKind.GET]
-_, WRITE_NAME = LOCUST_ROWS[OperationKind.PUT]
-NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
-CONNECTION_TIMEOUT_S = 1.0
-"""A ``connection_timeout`` for subclasses that want a short one."""
-MAX_REDIRECTS = 2
-"""The redirect limit for subclasses that let Locust's own client follow redirects."""
 PAUSE_S = (0.1, 0.25)
 """The minimum and maximum back-off after a failed request."""
 _OUTAGE_CAUSES = frozenset(
@@ -77,7 +70,7 @@ class ConfmanUser(FastHttpUser):
 
     abstract = True
     host = "http://127.0.0.1:6100"
-    network_timeout = NETWORK_TIMEOUT_S
+    network_timeout = REQUEST_TIMEOUT_S
     connection_timeout = inf
     """The limit of a whole request, `network_timeout`, covers connecting. A subclass may set a shorter one for that."""
     # Only the tasks of subclasses use Locust's own client. It follows no redirect, which could take the API key to

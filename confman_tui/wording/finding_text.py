@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from enum import StrEnum
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.history.finding import Finding
@@ -22,9 +21,6 @@ from confman_tui.wording import (  # noqa: F401 (they fill WORDINGS)
     of_writes,
 )
 from confman_tui.wording.base import WORDINGS, Wording
-
-StatementKind = StrEnum("StatementKind", {kind.upper(): kind for kind in WORDINGS})  # type: ignore[misc]
-"""The saved names of all kinds, for code that was written against 0.7.0."""
 
 
 def read_statement(saved: SavedStatement) -> Statement | None:

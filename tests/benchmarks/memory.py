@@ -38,7 +38,7 @@ from confman_tui.history.log import RECORD, OperationLog
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.session.saving.run_result import build_result
 from confman_tui.session.stops import Stops
-from confman_tui.settings.workload import Workload
+from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.storage.files.history_file import save_history
 from tests.support.operations import put
 
@@ -132,9 +132,9 @@ class FedEngine:
     async def _outcome(self, plan: Any, on_sample: Any, history: Any) -> Any:
         from dataclasses import replace
 
-        from confman_tui.load import users
         from confman_tui.load.transport import failures
         from confman_tui.measurement.failure_causes import Cause
+        from confman_tui.measurement.plan import LOCUST_ROWS
 
         clock, begun = self._clock, self._clock.now
         fire, files, shared, recorder, totals = self._record(plan, history)
@@ -156,9 +156,10 @@ class FedEngine:
                     history.started(at - taken / 1000)
                     outcome = WriteOutcome.ACKNOWLEDGED if failure is None else WriteOutcome.UNKNOWN
                     history.ended(put(write.namespace, write.key, write.digest, at - taken / 1000, at, node, outcome))
+                request_type, name = LOCUST_ROWS[OperationKind.PUT if is_write else OperationKind.GET]
                 fire(
-                    request_type="PUT" if is_write else "GET",
-                    name=users.WRITE_NAME if is_write else users.READ_NAME,
+                    request_type=request_type,
+                    name=name,
                     response_time=taken,
                     response_length=1100,
                     response=None,

@@ -18,7 +18,7 @@ import gevent
 from locust import events
 from locust.contrib.fasthttp import FastResponse
 from confman_tui.load import users
-from confman_tui.load.users import CONNECTION_TIMEOUT_S, MAX_REDIRECTS, NETWORK_TIMEOUT_S, PAUSE_S, WRITE_NAME
+from confman_tui.measurement.plan import LOCUST_ROWS
 
 seen = []
 
@@ -36,7 +36,7 @@ class Mine(users.WriteUser):
 @events.request.add_listener
 def listen(name, response, response_length, context, exception, url, start_time, node, **_):
     user = context["user"]
-    assert isinstance(response, FastResponse) and name == WRITE_NAME
+    assert isinstance(response, FastResponse) and name == LOCUST_ROWS["put"][1]
     assert (user.node, user.failure, user.write, user.late_s, user.due) == (node, exception, None, 0, 0)
     assert response_length == len(response.content or b"") == len(response.text or "")
     assert response.request.method == "PUT" and response.request.body

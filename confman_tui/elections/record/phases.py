@@ -30,10 +30,6 @@ class ElectionPhase(msgspec.Struct, frozen=True):
         return round(self.end_s - self.start_s, 2)
 
 
-def won_s(election: Election) -> float | None:
-    return times_of(election).elected_s
-
-
 def phases_of(election: Election) -> tuple[ElectionPhase, ...]:
     """Return the phases that have ended, without gaps. A stall, in which nobody was elected, has none, and neither has
     a restart."""

@@ -93,9 +93,6 @@ class NodePage:
     def _note(self, text: str) -> Iterator[Content]:
         return self._wrapped(text, self._theme.dim)
 
-    def _name(self, node: str | None) -> str:
-        return self._state.names(node)
-
     def _role(self) -> Iterator[Content]:
         role, *others = self._values.role()
         line = Content.assemble((role.value, role.style))
