@@ -46,7 +46,7 @@ def compare_with_earlier(
     """Compare one of the suites with the latest earlier one that has a comparable scenario in common with it. A suite
     that failed is taken only if there is no other. Raises `NoComparableRunError`, which says what rules out the
     latest."""
-    own, earlier = suite_and_candidates(store, suites, suite_id)
+    own, earlier = suite_and_candidates(suites, suite_id)
     obstacles = []
     for other in earlier:
         try:
@@ -104,7 +104,7 @@ def _has_any_of(suite: Suite, run_ids: Collection[str]) -> bool:
     return any(run.id in run_ids for run in suite.runs)
 
 
-def suite_and_candidates(store: RunStore, suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:
+def suite_and_candidates(suites: Sequence[Suite], suite_id: str) -> tuple[Suite, list[Suite]]:
     """Return the suite, and the earlier ones in the order in which they are tried: those of its cluster first, of
     those the ones that ran any of its scenarios to the end, and of those the ones that did not fail."""
     own = next(suite for suite in suites if suite.id == suite_id)

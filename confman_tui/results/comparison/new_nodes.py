@@ -52,11 +52,6 @@ def side_on_new_nodes(
     return next(iter(cold_sides(old, new, saved)), None)
 
 
-def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()) -> str:
-    """Say which side may have run on cold nodes, and why we think so; empty if neither did."""
-    return "; ".join(cold_sides(old, new, saved).values())
-
-
 def _has_recorded_warm_nodes(side: Sequence[Manifest]) -> bool:
     return sum(run.warmth is Warmth.WARM for run in side) > len(side) / 2
 

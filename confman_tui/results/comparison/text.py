@@ -89,11 +89,11 @@ def value_texts(compared: MetricComparison) -> tuple[str, str]:
     return old, new
 
 
-def change_text(compared: MetricComparison, *, points_unit: str = " points") -> str:
+def change_text(compared: MetricComparison) -> str:
     change = compared.change
     if change is None:
         return "from 0" if compared.shift else "-"
-    return _signed_percent(change) + (" %" if compared.metric.is_relative else points_unit)
+    return _signed_percent(change) + (" %" if compared.metric.is_relative else " points")
 
 
 def interval_text(compared: MetricComparison) -> str:

@@ -175,7 +175,7 @@ def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
     own = run.manifest
     earlier = _earlier_runs(store, own)
     if own.suite:
-        _, suites = suite_and_candidates(store, suites_among(store.runs()), own.suite)
+        _, suites = suite_and_candidates(suites_among(store.runs()), own.suite)
         # suites[0] is the previous suite. The sort is stable, so the other runs stay newest first.
         earlier.sort(key=lambda other: not (suites and other.suite == suites[0].id))
     failed = {other.id for other in with_failed_repeats(earlier)}

@@ -6,7 +6,7 @@ from msgspec import structs
 from confman_tui.commands.paired_runs import compare_all
 from confman_tui.presentation.tables.comparison_notes import leading_notes
 from confman_tui.results.comparison.documents import comparisons_document
-from confman_tui.results.comparison.new_nodes import cold_sides, new_nodes_text, side_on_new_nodes
+from confman_tui.results.comparison.new_nodes import cold_sides, side_on_new_nodes
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.run_kind import RunKind
 from tests.support.compared_runs import keep, manifest, result_of_seed
@@ -53,7 +53,7 @@ def test_confman_is_cold_under_a_minute_of_load_and_half_of_the_other_sides(old_
 )
 def test_which_saved_runs_have_loaded_the_nodes(earlier, served_s):
     copy = structs.replace(earlier, id="a copy of that run")
-    text = new_nodes_text([run_on_nodes(100, 0)], [run_on_nodes(900, None)], [earlier, copy])
+    (text,) = cold_sides([run_on_nodes(100, 0)], [run_on_nodes(900, None)], [earlier, copy]).values()
     assert f"the old side's nodes may have been cold: saved runs show {served_s} s of load" in text
 
 
@@ -86,7 +86,7 @@ def test_sides_that_take_turns_on_the_same_nodes_are_alike():
 def test_other_systems_are_cold_by_their_age(old, new, side):
     sides = [run_on_nodes(*old, "etcd")], [run_on_nodes(*new, "etcd")]
     assert side_on_new_nodes(*sides) == side
-    text = new_nodes_text(*sides)
+    text = "; ".join(cold_sides(*sides).values())
     assert (f"the {side} side began on new nodes, 10 s after their start" in text) == (side is not None)
 
 
