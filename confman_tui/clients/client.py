@@ -343,7 +343,7 @@ class ClusterClient(BaseClient):
         try:
             prepared = self._prepare_put(namespace, key, value)
         except PluginCallError as error:
-            return WriteAttempt(WriteOutcome.NOT_SENT, str(error), node, None, plugin_failed=True)
+            return WriteAttempt(WriteOutcome.NOT_SENT, str(error), node, plugin_failed=True)
         policy = self._sender.new_policy(node)
         last = await self._attempt_put(policy, *prepared, timeout_s)
         return replace(last, outcome=policy.outcome_of_all_attempts(last.outcome))
@@ -360,16 +360,16 @@ class ClusterClient(BaseClient):
             kind, detail = classify(error)
             # memory can also run out while the response is read
             certain = None if local_limit_of(error) is LocalLimit.MEMORY else _OUTCOME_WITHOUT_RESPONSE.get(kind)
-            return WriteAttempt(WriteOutcome.UNKNOWN if certain is None else certain, detail, node, None)
+            return WriteAttempt(WriteOutcome.UNKNOWN if certain is None else certain, detail, node)
         except Exception as error:
             report_if_bug(error)
-            return WriteAttempt(WriteOutcome.UNKNOWN, printable_line(str(error)) or type(error).__name__, node, None)
+            return WriteAttempt(WriteOutcome.UNKNOWN, printable_line(str(error)) or type(error).__name__, node)
         if response.outcome.meaning is Meaning.DONE:
             done = is_done(response.body)
             outcome, detail = (WriteOutcome.ACKNOWLEDGED, "") if done else (WriteOutcome.UNKNOWN, "another answer")
-            return WriteAttempt(outcome, detail, response.node, response.status, response.redirected)
+            return WriteAttempt(outcome, detail, response.node)
         outcome = WriteOutcome.REFUSED if response.outcome.not_done else WriteOutcome.UNKNOWN
         detail = f"{response.status} {response.outcome.text}".strip()
         outcome = outcome if response.sent else WriteOutcome.NOT_SENT
-        attempt = WriteAttempt(outcome, detail, response.node, response.status, response.redirected, response.refusal)
+        attempt = WriteAttempt(outcome, detail, response.node, response.refusal)
         return replace(attempt, plugin_failed=response.outcome.meaning is Meaning.PLUGIN_ERROR)

@@ -85,13 +85,11 @@ RETRYABLE: Final = (NoLeaderError, NotReplicatedError, UnreachableError)
 
 @dataclass(frozen=True, slots=True)
 class WriteAttempt:
-    """The result of one write: ``detail`` is the error text, ``status`` the last HTTP status or None."""
+    """The result of one write. ``detail`` is the error text."""
 
     outcome: WriteOutcome
     detail: str
     node: str
-    status: int | None
-    redirected: bool = False
     refusal: Refusal | None = None
     plugin_failed: bool = False
 

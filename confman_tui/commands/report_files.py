@@ -233,11 +233,6 @@ def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultP
     return _naming_system(comparison_page(comparisons, problems), [run.manifest for run in runs])
 
 
-def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, *, verbose: bool = False) -> Path:
-    """Write a report to the run's folder or, for several runs, to the output folder. Raises ResultsError."""
-    return save_report_text(report_text(store, runs, format, verbose=verbose), store, runs, format, None)
-
-
 def save_report_text(
     text: str,
     store: RunStore,
@@ -246,8 +241,9 @@ def save_report_text(
     path: Path | None,
     on_earlier_kept: Callable[[Path], None] | None = None,
 ) -> Path:
-    """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path. A report of
-    other runs that has the default name is kept, and ``on_earlier_kept`` gets its new path."""
+    """Save a rendered report, and return the file's path. Without ``path``, it goes to the run's folder or, for several
+    runs, to the output folder. A report of other runs that has the default name is kept, and ``on_earlier_kept`` gets
+    its new path."""
     if path is None and len(runs) == 1:
         path = runs[0].folder / FILE_NAMES[format]
     if path is not None:

@@ -48,7 +48,7 @@ def _plan_with_permit(injector: FaultInjector, external: ExternalNodes, fault: s
             injector.check_key_fault(kind, node)
             warnings.append(injector.check_signal(kind, node))
             processes[node] = external.process_of(node)
-            warnings.append(_check_undo(injector, kind, node, processes[node]))
+            warnings.append(_check_undo(injector, kind, processes[node]))
         except FaultRefusedError as error:
             raise FaultRefusedError(f"No drill, because of {injector.short_name(node)}: {error}") from None
 
@@ -64,7 +64,7 @@ def _plan_with_permit(injector: FaultInjector, external: ExternalNodes, fault: s
     return FaultPlan("", kind, needs_confirmation=True, warning=warning, commands=tuple(lines), permit=permit)
 
 
-def _check_undo(injector: FaultInjector, kind: FaultKind, node: str, process: ListeningProcess) -> str:
+def _check_undo(injector: FaultInjector, kind: FaultKind, process: ListeningProcess) -> str:
     """Raise FaultRefusedError if ``r`` could not bring the node back. Return a warning, or ""."""
     methods = injector.fault_methods
     if not kind.ends_process:

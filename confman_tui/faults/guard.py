@@ -157,10 +157,6 @@ class Guard:
         self._last_task_number = 0
         self._lock = threading.RLock()
 
-    @property
-    def pid(self) -> int | None:
-        return None if self._process is None else self._process.pid
-
     def start(self) -> None:
         """Start the guard process unless it is running. Raises FaultRefusedError on failure."""
         with self._lock:

@@ -217,8 +217,8 @@ class CountedSchedule(Schedule):
     Each request has one interval of the window. So 10 requests at 10 a second take a second, although the last is due
     after 0.9 s: they are those that a duration of a second sends."""
 
-    def __init__(self, rate: float, count: int, clock: Clock = now) -> None:
-        super().__init__(rate, clock)
+    def __init__(self, rate: float, count: int) -> None:
+        super().__init__(rate)
         self._left: float = count
         """How many of the requests belong to the last segment."""
         self.length_s = 0.0

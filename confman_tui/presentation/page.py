@@ -259,9 +259,9 @@ class Section:
     """Drawn beside the rows of a drill's rounds, which then follow the verdict at once, before any tiles."""
 
     @classmethod
-    def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:
+    def main(cls, table: Table, brief: Table | None = None) -> Section:
         """Return a wide section that a brief page has too."""
-        return cls(table, table if brief is None else brief, "wide", may_be_cut=may_be_cut)
+        return cls(table, table if brief is None else brief, "wide")
 
     @property
     def has_main_numbers(self) -> bool:

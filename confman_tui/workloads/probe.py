@@ -91,10 +91,6 @@ class WriteProbe:
         self._rotation_index = -1
         self._task: asyncio.Task[None] | None = None
 
-    @property
-    def in_flight(self) -> int:
-        return len(self._in_flight)
-
     def set_interval(self, probe_s: float) -> None:
         """Set the idle time in seconds after which the probe sends a write; 0 turns the probe off."""
         if probe_s != self._probe_s:

@@ -138,11 +138,11 @@ async def test_a_write_is_attempted_once_and_its_outcome_returned(demo):
     leader, follower = await leader_and_follower(demo)
     async with ClusterClient(ADMIN, nodes=demo.urls) as client:
         direct = await client.attempt_put(leader, "client-w", "k", "1")
-        assert (direct.outcome, direct.node, direct.status, direct.redirected) == (0, leader, 200, False)
+        assert (direct.outcome, direct.node) == (0, leader)
         around = await client.attempt_put(follower, "client-w", "k", "2")
-        assert (around.outcome, around.node, around.status, around.redirected) == (0, leader, 200, True)
+        assert (around.outcome, around.node) == (0, leader)
         gone = await client.attempt_put(f"http://127.0.0.1:{free_port()}", "client-w", "k", "3")
-        assert (gone.outcome, gone.status, gone.detail) == (WriteOutcome.REFUSED, None, "connection refused")
+        assert (gone.outcome, gone.detail) == (WriteOutcome.REFUSED, "connection refused")
         entry = await client.get_entry(leader, "client-w", "k")
         assert entry is not None
         assert entry.value == "2"

@@ -70,7 +70,7 @@ def test_a_prepared_fault_needs_no_search(control, monkeypatch):
     with listener() as (node, process):
         for searches in (1, 3):
             control.prepare(node)
-            assert control.guard.pid is not None
+            assert control.guard._process is not None
             control.pause(node)
             wait_for(lambda: stopped(process))
             assert len(searched) == searches, "what was found too long ago is searched for again"
@@ -93,7 +93,7 @@ import sys, time
 from confman_tui.faults.external_nodes import ExternalNodes
 control = ExternalNodes()
 control.pause(sys.argv[1])
-print(control.guard.pid, flush=True)
+print(control.guard._process.pid, flush=True)
 {then}
 """
 
@@ -124,14 +124,14 @@ def test_the_guard_outlives_what_a_terminal_sends():
     control = ExternalNodes()
     with listener() as (node, process):
         control.pause(node)
-        guard = control.guard.pid
+        guard = control.guard._process.pid
         assert guard is not None
         assert os.getsid(guard) == guard
         for number in (signal.SIGINT, signal.SIGHUP, signal.SIGTERM):
             os.kill(guard, number)
         control.resume(node)
         control.pause(node)
-        assert control.guard.pid == guard
+        assert control.guard._process.pid == guard
         control.close()
         wait_for(lambda: not stopped(process))
 
@@ -140,13 +140,13 @@ def test_the_guard_outlives_what_a_terminal_sends():
 def test_a_killed_guard_is_replaced_before_the_next_pause(control):
     with listener() as (node, process):
         control.pause(node)
-        first = control.guard.pid
+        first = control.guard._process.pid
         assert first is not None
         os.kill(first, signal.SIGKILL)
         wait_for(lambda: psutil.Process(first).status() == psutil.STATUS_ZOMBIE)
         control.resume(node)
         control.pause(node)
-        assert control.guard.pid != first
+        assert control.guard._process.pid != first
         wait_for(lambda: stopped(process))
 
 

@@ -56,7 +56,7 @@ async def settled(app: App[Any]) -> None:
         due = [screen for screen in app.screen_stack if unpainted(screen, left.get(screen, set()))]
         # a pending drawing or a new size, for which a timer of some milliseconds runs
         waits = getattr(app, "_draw_scheduled", False) or app._resize_event is not None
-        waits = waits or getattr(app, "has_queued_input", False)
+        waits = waits or bool(getattr(app, "_queued_input", ()))
         if not due and not waits:
             paint_skipped_regions(app)
             return

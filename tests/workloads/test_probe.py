@@ -33,7 +33,7 @@ async def test_each_node_gets_its_turn_and_every_write_is_recorded():
         await until(lambda: probe.sent_count >= 30 and all(node.puts >= 9 for node in trio.nodes))
         took = simulated_now() - begun
         await probe.stop()
-        assert probe.in_flight == 0
+        assert len(probe._in_flight) == 0
         assert took == pytest.approx(29 * 0.02, abs=0.011)
         writes = list(book.log.writes(PROBE_NAMESPACE))
         assert len(writes) == probe.sent_count
@@ -90,9 +90,9 @@ async def test_it_goes_on_while_earlier_ones_hang_but_not_beyond_its_bound():
         )
         probe.start()
         await until(lambda: probe.skipped > 3)
-        assert probe.in_flight == 8
+        assert len(probe._in_flight) == 8
         await probe.stop()
-        assert probe.in_flight == 0
+        assert len(probe._in_flight) == 0
         assert book.log.outcome_counts() == (0, 0, probe.sent_count)
 
 
@@ -105,7 +105,7 @@ async def test_a_node_with_a_write_in_flight_is_skipped():
             self.asked.append(node)
             if node == "http://127.0.0.1:2":
                 await asyncio.sleep(0.5)
-            return WriteAttempt(WriteOutcome.REFUSED, "", node, 503)
+            return WriteAttempt(WriteOutcome.REFUSED, "", node)
 
     book, fake = HistoryRecorder(), OneHangs()
     nodes = tuple(f"http://127.0.0.1:{number}" for number in (1, 2, 3))
@@ -149,7 +149,7 @@ async def test_a_cancelled_stop_records_the_writes_in_flight():
     book = HistoryRecorder()
     probe = new_probe(NeverAnswers(), book, lambda: None, lambda: ("http://127.0.0.1:1",), probe_s=0.1, timeout_s=-0.9)  # type: ignore[arg-type]
     probe.start()
-    await until(lambda: probe.in_flight > 0)
+    await until(lambda: len(probe._in_flight) > 0)
     await probe.stop()
     assert book.log.outcome_counts() == (0, 0, probe.sent_count)
 

@@ -55,14 +55,13 @@ def first_request_at(run: ScenarioResult) -> float:
     return run.outcome.first_request_at(run.warmup_s)
 
 
-def time_in_run_text(result: ScenarioResult, at: float, mark: str = "") -> str:
-    """Format an epoch time as ``3.00 s`` since the first request or, as each repeat has its own, ``run 2, 3.00 s``.
-    ``mark`` precedes the seconds where they could be taken for a duration."""
+def time_in_run_text(result: ScenarioResult, at: float) -> str:
+    """Format an epoch time as ``3.00 s`` since the first request or, as each repeat has its own, ``run 2, 3.00 s``."""
     if len(result.repeats) < 2:
-        return mark + seconds(at - first_request_at(result))
+        return seconds(at - first_request_at(result))
     zeros = [*(repeat.started - result.warmup_s for repeat in result.repeats[:-1]), first_request_at(result)]
     index = max(bisect_right(zeros, at + _SIMULTANEOUS_S) - 1, 0)
-    return f"run {result.repeats[index].number}, {mark}{seconds(at - zeros[index])}"
+    return f"run {result.repeats[index].number}, {seconds(at - zeros[index])}"
 
 
 def incidents_of(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> tuple[Incident, ...]:

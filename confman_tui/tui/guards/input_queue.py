@@ -67,10 +67,6 @@ class OrderedInputApp(CrashRecordingApp):
     def on_mount(self) -> None:
         self.app_suspend_signal.subscribe(self, lambda _: self.drop_typed_ahead(), immediate=True)
 
-    @property
-    def has_queued_input(self) -> bool:
-        return bool(self._queued_input)
-
     def drop_typed_ahead(self) -> None:
         """Drop the input that has arrived so far, because what it was meant for is not on the screen."""
         self._drops_input_before = message_time()

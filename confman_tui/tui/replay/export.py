@@ -68,15 +68,15 @@ def _print_progress(done: int, total: int) -> None:
     sys.stderr.flush()
 
 
-def frame_times(start: float, end: float, marks: Sequence[Bookmark], max_frames: int = MAX_FRAMES) -> list[float]:
-    """Return frame times: one a second, four near a fault or election, and fewer if over ``max_frames`` in all."""
+def frame_times(start: float, end: float, marks: Sequence[Bookmark]) -> list[float]:
+    """Return frame times: one a second, four near a fault or election, and fewer if over `MAX_FRAMES` in all."""
     scale = 1.0
     while True:
         near_marks = _times_near_marks(start, end, marks, NEAR_MARK_STEP_S * scale)
         found = sorted({*_regular_times(start, end, STEP_S * scale), *near_marks, end})
-        if len(found) <= max_frames:
+        if len(found) <= MAX_FRAMES:
             return found
-        scale *= max(1.1, len(found) / max_frames)
+        scale *= max(1.1, len(found) / MAX_FRAMES)
 
 
 def _regular_times(start: float, end: float, step: float) -> Iterator[float]:

@@ -62,6 +62,10 @@ class Between:
             self.to_master.close()
 
 
+def buffered_bytes(socket):
+    return sum(each.buffered_bytes for each in socket._connections.values())
+
+
 class Receiver:
     """A master's socket that keeps what it receives."""
 
@@ -217,7 +221,7 @@ def test_the_last_message_of_a_worker_arrives_although_its_process_ends_at_once(
         worker = subprocess.Popen([sys.executable, "-c", LEAVING_WORKER, str(master.socket.port)])
         try:
             master.wait(lambda: ("worker", "quit") in master.messages)
-            master.wait(lambda: not master.socket.buffered_bytes)
+            master.wait(lambda: not buffered_bytes(master.socket))
             assert (len(master.messages), master.refused) == (101, 0)
         finally:
             worker.kill()
@@ -279,7 +283,7 @@ def test_a_connection_is_charged_for_the_bytes_that_arrived():
             for size in sizes:
                 worker.socket.send(bytes(size))
             master.wait(lambda: len(master.bad) == len(sizes))
-            assert master.socket.buffered_bytes == 0
+            assert buffered_bytes(master.socket) == 0
         finally:
             close(worker)
             master.close()
@@ -300,17 +304,17 @@ def test_messages_of_the_largest_size_all_arrive_however_late_they_are_read(monk
                     worker.socket.send(bytes(LARGEST))
                 beat(worker)
             # as much as there may be waits now, and longer than an endless message may
-            master.wait(lambda: master.socket.buffered_bytes == 2 * MAX_BUFFERED_BYTES)
+            master.wait(lambda: buffered_bytes(master.socket) == 2 * MAX_BUFFERED_BYTES)
             with monkeypatch.context() as patch:
                 patch.setattr(gate, "STUCK_TIMEOUT_S", 0.015)
                 for _turn in range(100):
                     gevent.sleep(0.002)
-            assert master.socket.buffered_bytes == 2 * MAX_BUFFERED_BYTES
+            assert buffered_bytes(master.socket) == 2 * MAX_BUFFERED_BYTES
             master.go_on()
             master.wait(lambda: len(master.messages) == 2)
             assert len(master.bad) == 2 * count
             assert ENDLESS_MESSAGE_TEXT not in master.bad
-            assert master.socket.buffered_bytes == 0
+            assert buffered_bytes(master.socket) == 0
         finally:
             for worker in workers:
                 close(worker)
@@ -336,12 +340,12 @@ def test_a_message_of_endless_parts_only_costs_its_sender_the_connection(part):
             while not master.bad:
                 beat(worker)
                 gevent.sleep(0.01)
-                highest = max(highest, master.socket.buffered_bytes)
+                highest = max(highest, buffered_bytes(master.socket))
             assert master.bad == [ENDLESS_MESSAGE_TEXT]
             assert highest <= MAX_BUFFERED_BYTES + CHUNK_BYTES
             sent = len(master.messages)
             beat(worker)
-            master.wait(lambda: len(master.messages) > sent and not master.socket.buffered_bytes)
+            master.wait(lambda: len(master.messages) > sent and not buffered_bytes(master.socket))
             assert {who for who, _kind in master.messages[2:]} == {"worker"}
         finally:
             close(bad)
@@ -362,7 +366,7 @@ def test_many_connections_with_the_token_share_one_limit_before_they_join():
                 send_large(each, bytes(100_000), 40)
             while not master.bad:
                 gevent.sleep(0.005)
-                highest = max(highest, master.socket.buffered_bytes)
+                highest = max(highest, buffered_bytes(master.socket))
             assert highest <= MAX_UNJOINED_BYTES + len(many) * CHUNK_BYTES
         finally:
             for each in many:

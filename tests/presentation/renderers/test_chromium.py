@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.commands.report_files import write_report
 from confman_tui.presentation.graphs.graph import Axis, Swimlanes
 from confman_tui.presentation.html.drawing import draw_swimlanes
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.chromium import chromium, program
+from tests.support.html_report import write_html_report
 from tests.support.needed_programs import missing
 from tests.support.report_runs import keep
 
@@ -41,9 +41,9 @@ def reports(tmp_path_factory):
     hostile = keep(folder, "hostile", hostile=True)
     store = RunStore(folder)
     return {
-        "one": write_report(store, runs[:1], "html"),
-        "two": write_report(store, runs, "html"),
-        "hostile": write_report(store, [hostile], "html"),
+        "one": write_html_report(store, runs[:1]),
+        "two": write_html_report(store, runs),
+        "hostile": write_html_report(store, [hostile]),
     }
 
 

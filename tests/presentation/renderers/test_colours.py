@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
-from confman_tui.commands.report_files import write_report
 from confman_tui.elections.record.phases import ElectionPhaseKind
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.measurement.failure_causes import Cause
@@ -29,6 +28,7 @@ from confman_tui.storage.runs.run_data import RunData, load_run_data
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.charts.palette import CAUSE_ROLES, role_colors
 from tests.support.colour_vision import EYES, contrast, distance
+from tests.support.html_report import write_html_report
 from tests.support.report_runs import keep
 from tests.support.result_samples import START, result, sample, sweep, user_series
 
@@ -98,7 +98,7 @@ def test_series_that_look_alike_are_found():
 @pytest.mark.parametrize("folder", ["results-6", "results-7", "results-8", "results-9"])
 def test_the_reports_of_saved_runs(folder, tmp_path):
     store = RunStore(shutil.copytree(STORED / folder, tmp_path / folder))
-    reports = [write_report(store, [run], "html").read_text() for run in store.stored(store.runs())]
+    reports = [write_html_report(store, [run]).read_text() for run in store.stored(store.runs())]
     assert {pair for report in reports if any(legends_of(report)) for pair in confusable(report)} == set()
     assert any(any(legends_of(report)) for report in reports)
 
@@ -106,7 +106,7 @@ def test_the_reports_of_saved_runs(folder, tmp_path):
 @pytest.mark.heavy
 def test_the_reports_of_a_run_with_an_election_a_comparison_and_series(tmp_path):
     runs = [keep(tmp_path, name, reads=True) for name in ("old", "new")]
-    assert confusable(write_report(RunStore(tmp_path), runs, "html").read_text()) == set()
+    assert confusable(write_html_report(RunStore(tmp_path), runs).read_text()) == set()
     for series in (sweep(), user_series({1: 100, 2: 200, 4: 210, 8: 211})):
         assert confusable(render_html([series_page(series)])) == set()
 

@@ -63,7 +63,7 @@ async def use_until_it_ends(app, steps):
                 app.post_message(Resize(Size(*step.size), Size(*step.size)))
             send_at_once(app, step.text)
             await asyncio.sleep(step.pause_s)
-        await until(lambda: not (app.is_running and app.has_queued_input), "the effect of all input")
+        await until(lambda: not (app.is_running and app._queued_input), "the effect of all input")
     assert app.crash is None
 
 

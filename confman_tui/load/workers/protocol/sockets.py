@@ -109,10 +109,6 @@ class MasterSocket:
         self._listeners = [green.socket(fileno=each.detach()) for each in listeners]
         self._acceptors = [gevent.spawn(self._accept, each) for each in self._listeners]
 
-    @property
-    def buffered_bytes(self) -> int:
-        return sum(each.buffered_bytes for each in self._connections.values())
-
     def recv_from_client(self) -> tuple[str, Message]:
         """Return the next valid message with its connection's id. Raises RPCError once the socket is closed."""
         while not self._closing:

@@ -70,7 +70,6 @@ class ChartRenderer:
         self._batch: _DrawnGraphBatch | None = None
         self._closed = False
         self._consecutive_crashes = 0
-        self.start_count = 0
 
     @property
     def pid(self) -> int | None:
@@ -172,7 +171,6 @@ class ChartRenderer:
             return
         pipe = process.message_pipe(loop, GraphDrawn | GraphNotDrawn, self._on_response, self._on_child_lost)
         self._child = _RendererProcess(process, pipe)
-        self.start_count += 1
 
     def _on_response(self, message: GraphDrawn | GraphNotDrawn) -> None:
         request = self._in_flight_by_id.pop(message.id, None)

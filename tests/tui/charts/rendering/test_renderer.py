@@ -159,15 +159,17 @@ async def test_a_stuck_child_is_replaced(renderer, monkeypatch):
 
 
 @pytest.mark.heavy
-async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once():
+async def test_a_renderer_that_always_dies_is_rarely_restarted_and_reported_once(tmp_path):
     notices: list[str] = []
-    renderer = ChartRenderer(notices.append, command=[sys.executable, "-c", "raise SystemExit(3)"], restart_gap_s=0.05)
+    starts = tmp_path / "starts"
+    dying = ["sh", "-c", 'echo started >> "$0"; exit 3', str(starts)]
+    renderer = ChartRenderer(notices.append, command=dying, restart_gap_s=0.05)
     try:
         for _ in range(20):
             renderer.request("a", spec(), lambda rows: None)
             await asyncio.sleep(0.1)
         await until(lambda: bool(notices))
-        assert renderer.start_count <= 7, "naps grow"
+        assert starts.read_text().count("started") <= 7, "naps grow"
         assert len(notices) == len(set(notices)) <= 2
         assert "no graphs" in notices[-1]
     finally:
@@ -191,9 +193,11 @@ async def test_a_graph_that_can_not_be_drawn_is_reported_and_the_child_lives(ren
     assert answers == []
     assert "could not be drawn" in notices_of(renderer)[0]
     assert "in serve" in wait_for(lambda: next(take_unexpected(), None)).traceback
+    first = renderer.pid
     renderer.request("a", spec(), answers.append)
     await until(lambda: bool(answers))
-    assert renderer.start_count == 1
+    assert first is not None
+    assert renderer.pid == first
 
 
 async def test_close_ends_the_child_at_once_and_twice_is_fine(renderer):
