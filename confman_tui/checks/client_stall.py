@@ -65,7 +65,7 @@ class HasStall(Protocol):
     def stalled_users(self) -> int: ...
 
 
-def worst_stall(results: Iterable[HasStall], *, is_lower_bound: bool = False) -> ClientStall | None:
+def worst_stall(results: Iterable[HasStall], *, is_lower_bound: bool) -> ClientStall | None:
     return longest_stall(
         ClientStall(part.client_stall_s, part.stalled_users, is_lower_bound)
         for part in results

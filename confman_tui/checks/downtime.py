@@ -47,7 +47,7 @@ def downtime_finding(
 def reasons_text(
     reasons: Sequence[DowntimeReason | None],
     verification: Verification | None,
-    parts: Sequence[DowntimePart] = (),
+    parts: Sequence[DowntimePart],
     cause: str = "",
 ) -> str:
     """Say what caused a run's outages, and what to try.

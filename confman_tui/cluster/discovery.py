@@ -64,9 +64,9 @@ async def read_membership(
     client: ClusterClient,
     endpoints: Sequence[str],
     *,
-    unverified: Collection[str] = (),
-    discover: VerifyGuesses | None = None,
-    timeout_s: float = TIMEOUT_S,
+    unverified: Collection[str],
+    discover: VerifyGuesses | None,
+    timeout_s: float,
 ) -> Membership:
     """Read the membership from the most up-to-date endpoint, or assume that the endpoints are the members. ``discover``
     adds endpoints for members that the user did not list. Raise MixedClustersError if two endpoints belong to different

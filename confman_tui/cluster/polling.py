@@ -310,7 +310,7 @@ class Poller:
         nodes: Sequence[str],
         on_poll: Callable[[Poll], None],
         *,
-        poll_s: float = DEFAULT_POLL_S,
+        poll_s: float,
         deadline_s: float = DEFAULT_POLL_TIMEOUT_S,
         on_late: Callable[[str], None] = lambda node: None,
         clock: Clock = program_clock,

@@ -113,7 +113,7 @@ class ReportedLeaders:
 
 
 def follower_of_unlisted_leader(
-    nodes: Collection[NodeRecord], min_term: int, *, leader_id: str | None, leader_term: int, incomplete: bool = False
+    nodes: Collection[NodeRecord], min_term: int, *, leader_id: str | None, leader_term: int, incomplete: bool
 ) -> NodeRecord | None:
     """Return the follower with the newest information about a leader that has no endpoint, if any. ``leader_id``
     and ``leader_term`` are the known leader's. Without IDs, an unknown name may be any endpoint's: it counts only if

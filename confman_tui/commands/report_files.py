@@ -207,7 +207,7 @@ def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[s
     return render_pages([page], format, title=title_of_report([page], runs))
 
 
-def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
+def comparison_of(runs: Sequence[StoredRun], *, anyway: bool) -> ResultPage | None:
     """Group the runs by label (if labels differ) or else by suite or ``--repeat`` invocation, and compare the first
     group with each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
     by_label = len({run.manifest.label for run in runs}) > 1

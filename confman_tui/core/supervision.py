@@ -26,7 +26,7 @@ _supervisors: list[Callable[[], None]] = []
 class ChildError(Exception):
     """An unexpected exception in one of our child processes. Its message begins with that exception's type."""
 
-    def __init__(self, text: str, traceback: str, reason: ExitReason | None = None) -> None:
+    def __init__(self, text: str, traceback: str, reason: ExitReason | None) -> None:
         super().__init__(text)
         self.traceback = traceback
         self.reason = reason

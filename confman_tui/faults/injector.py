@@ -209,7 +209,7 @@ class FaultInjector:
             node, kind, True, f"{_OUTLIVES_US_TEXT} {external.start_caveat(node)}".strip(), commands=(line,)
         )
 
-    def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
+    def quorum_risk(self, kind: FaultKind, node: str, peer: str) -> str:
         """Return why the fault may leave no quorum, or "". A partition is safe if either end can safely be isolated."""
         if kind is not FaultKind.PARTITION:
             return quorum_risk(self.log, kind, node)

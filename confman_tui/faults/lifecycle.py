@@ -226,7 +226,7 @@ class FaultCycle:
         """Whether the fault has ended and the node is still expected to recover."""
         return self.open and self.ended_at is not None and not (self.overdue_reason or self.recovery_blocked)
 
-    def record_undo_request(self, undo: Fault, problem: str = "") -> Iterator[FaultTransition]:
+    def record_undo_request(self, undo: Fault, problem: str) -> Iterator[FaultTransition]:
         """Record an attempt to undo the fault. ``problem`` is the error text if the attempt failed at once."""
         if self.awaits_process_state:
             yield self._decide_by_process_state()

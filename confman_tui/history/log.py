@@ -200,7 +200,7 @@ class OperationLog:
         """Return the number of writes that are read back, in one namespace or in all."""
         return _record_count(self._read_back_chunks(namespace))
 
-    def outcome_columns(self, namespace: str | None = None) -> Iterator[bytes]:
+    def outcome_columns(self, namespace: str | None) -> Iterator[bytes]:
         """Yield the outcomes of the writes that are read back, one byte per write, without unpacking the records."""
         return (bytes(chunk)[_OUTCOME_OFFSET :: RECORD.size] for chunk in self._read_back_chunks(namespace))
 

@@ -42,7 +42,7 @@ def is_news(event: Event, line: EventLine) -> bool:
 class BriefLog:
     """The lines of a pipe, which has no progress bar: the news, the progress, and incidents that we did not cause."""
 
-    def __init__(self, *, has_one_scenario: bool = False) -> None:
+    def __init__(self, *, has_one_scenario: bool) -> None:
         self._is_only_run = has_one_scenario
         self._has_run_started = False
         self._has_injected_in_run = False

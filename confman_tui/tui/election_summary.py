@@ -32,7 +32,7 @@ def outcome_text(election: Election, names: NodeNames, *, ongoing: bool = False)
     return f"→ {'still leader' if election.leader_stayed else names(election.new_leader)}{term}"
 
 
-def headline_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
+def headline_text(election: Election, names: NodeNames, *, ongoing: bool) -> str:
     """Return the cause and the outcome, such as ``kill :6100 → :6200, term 7``."""
     return clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}")
 

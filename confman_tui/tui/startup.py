@@ -24,8 +24,8 @@ from confman_tui.tui.terminal.capabilities import drop_misleading_variables
 def run_interactive(
     resolved: ResolvedSettings,
     make_local_cluster: MakeLocalCluster,
-    plan_experiment: PlanExperiment | None = None,
-    plan_hunt: PlanHunt | None = None,
+    plan_experiment: PlanExperiment | None,
+    plan_hunt: PlanHunt | None,
 ) -> int:
     """Run the TUI until the user quits, a signal arrives or the terminal closes. Return the exit code of all its
     sessions, hunts and experiments."""

@@ -40,7 +40,7 @@ def statement_text(statement: Statement, names: NodeNames = NO_NAMES) -> str:
     return wording_of(statement).sentence(statement, names)
 
 
-def statements_text(statements: Iterable[SavedStatement], names: NodeNames = NO_NAMES) -> str:
+def statements_text(statements: Iterable[SavedStatement], names: NodeNames) -> str:
     """Return the statements in one line; empty if one of them can't be worded."""
     sentences = []
     for statement in map(read_statement, statements):

@@ -55,7 +55,7 @@ class RegisterWorkload:
         run_id: str,
         pace: RegisterPace,
         clock: Clock,
-        reads_back_own_copy: bool = False,
+        reads_back_own_copy: bool,
     ) -> None:
         """``write_targets`` returns at least one node, the preferred first; ``report`` receives finished operations.
         With ``reads_back_own_copy``, the read after each write is of the node's own data, however stale."""

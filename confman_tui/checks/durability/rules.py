@@ -149,7 +149,7 @@ class WriteFate(Enum):
     UNPROVEN = "unproven"
 
 
-def write_fate(node_count: int, node_states: Mapping[str, KeyState], lagging_nodes: Collection[str] = ()) -> WriteFate:
+def write_fate(node_count: int, node_states: Mapping[str, KeyState], lagging_nodes: Collection[str]) -> WriteFate:
     """Classify an acknowledged write by its state on the nodes that were read, of ``node_count`` configured nodes."""
     good = list(node_states.values()).count(KeyState.GOOD)
     if good == len(node_states):  # the usual case, which must be fast for a million keys

@@ -53,7 +53,7 @@ class ViolationCause(NamedTuple):
     """The operation that contradicts the value."""
 
 
-def anomaly_text(anomaly: Anomaly, *, is_cas: bool = False) -> str:
+def anomaly_text(anomaly: Anomaly, *, is_cas: bool) -> str:
     """Return a clause such as "a read returned a value that had been overwritten"."""
     action = "a compare-and-swap matched" if is_cas else "a read returned"
     return f"{action} {_ANOMALY_TEXTS[anomaly]}"

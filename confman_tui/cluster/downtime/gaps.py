@@ -52,7 +52,7 @@ class Gap(msgspec.Struct, frozen=True):
     """Whether it still lasts. A gap without an end is otherwise one in which the attempts ceased."""
 
 
-def find_gaps(record: WriteRecord, now: float, since: float = -inf) -> list[Gap]:
+def find_gaps(record: WriteRecord, now: float, since: float) -> list[Gap]:
     """Return the gaps that are long enough to be downtime, in order, except those that ended by ``since``."""
     gaps: list[Gap] = []
     for previous_ack, ack in _neighbouring_acks(record, since, inf):

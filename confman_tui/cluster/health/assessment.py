@@ -123,7 +123,7 @@ def failure_tolerance(
     assumed_failed: Collection[str] = (),
     *,
     optimistic: bool = False,
-    non_voters: int = 0,
+    non_voters: int,
 ) -> int:
     """Return how many more voters may fail and leave a working, fully connected quorum; -1 if there is none.
 

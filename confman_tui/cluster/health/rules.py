@@ -102,7 +102,7 @@ class ExpectedVoters:
 
 
 def check_setup(
-    members: Sequence[MemberHealth], membership: Membership, shortfall: HealthFinding | None = None
+    members: Sequence[MemberHealth], membership: Membership, shortfall: HealthFinding | None
 ) -> Iterator[HealthFinding]:
     """Yield findings on mixed versions, on non-voters that can't be identified, and on the number of voters.
 

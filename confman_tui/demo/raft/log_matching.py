@@ -64,7 +64,7 @@ def without_known_entries(log: Log, message: Message) -> MatchResult:
     return MatchResult(as_heartbeat(message, min(message["commit_index"], matched)), next_index_response(matched + 1))
 
 
-def as_heartbeat(message: Message, commit_index: int = 0) -> Message:
+def as_heartbeat(message: Message, commit_index: int) -> Message:
     """Reduce an `append_entries` to a heartbeat, which does not change the log."""
     return {"type": "append_entries", "term": message["term"], "commit_index": commit_index}
 

@@ -51,7 +51,7 @@ _ROUNDING_S = 0.002
 CLOCKS_DIFFER_S = 0.25
 
 
-def in_causal_order(events: Sequence[ElectionEvent], old_leader: str | None = None) -> tuple[ElectionEvent, ...]:
+def in_causal_order(events: Sequence[ElectionEvent], old_leader: str | None) -> tuple[ElectionEvent, ...]:
     dated: list[ElectionEvent] = []
     for event in sorted(events, key=_step_of, reverse=True):
         dated.append(_before_its_effects(event, dated, _is_required(event, events, old_leader)))

@@ -33,7 +33,7 @@ class SilentLogs:
     def add_event(self, event: LoggedEvent) -> None:
         self._last_event_at[event.node] = max(event.at, self._overdue_before)
 
-    def note_time(self, now: float, *, is_concluding: bool = False) -> None:
+    def note_time(self, now: float, *, is_concluding: bool) -> None:
         """Record the present, which decides whose lines are overdue. With ``is_concluding``, a result is being drawn
         up, which can't wait for unusually late lines."""
         wait_s = _USUALLY_ARRIVE_WITHIN_S if is_concluding else LINES_ARRIVE_WITHIN_S

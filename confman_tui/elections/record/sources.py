@@ -72,7 +72,7 @@ class ElectionSources:
     """Serves a live session and a saved run alike. The ``at_s`` of a stored event is in seconds since the epoch."""
 
     def __init__(
-        self, system: str = "", longest_timeout_s: float | None = None, timeout_ms: tuple[int, int] | None = None
+        self, system: str, longest_timeout_s: float | None = None, timeout_ms: tuple[int, int] | None = None
     ) -> None:
         """``system`` is its title. A saved run does not tell the longest election timeout of its default settings.
         ``timeout_ms`` is the range that this program has set, if it has."""

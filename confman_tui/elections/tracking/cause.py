@@ -47,7 +47,7 @@ class RecentResponses:
 class ResponseLog:
     """Stores the polls and sampled writes of the last `RESPONSE_HISTORY_S`."""
 
-    def __init__(self, timeout_s: float = LOOK_BACK_S) -> None:
+    def __init__(self, timeout_s: float) -> None:
         """``timeout_s`` is the system's longest election timeout."""
         self.look_back_s = max(LOOK_BACK_S, timeout_s)
         self._polls: deque[Poll] = deque(maxlen=_MAX_STORED_POLLS)

@@ -37,7 +37,7 @@ _LEADERLESS_S = 0.2
 """A longer time without a working leader means an election timeout, not a leadership transfer."""
 
 
-def transfer_evidence(evidence: ElectionEvidence, election: Election, *, is_handed_on: bool = False) -> str:
+def transfer_evidence(evidence: ElectionEvidence, election: Election, *, is_handed_on: bool) -> str:
     """Return the evidence that this election was a transfer, as text; empty if there is none. ``is_handed_on`` says
     that the successor was lost in turn before the election was over."""
     fault = election.fault

@@ -15,7 +15,7 @@ _ELECTION_STEPS = ("lost_s", "detected_s", "term_s", "claim_s", "serving_s", "ag
 
 
 def without_unobserved_steps(
-    election: Election, unobserved: UnobservedTime, first_failure: CauseDiagnosis | None = None
+    election: Election, unobserved: UnobservedTime, first_failure: CauseDiagnosis | None
 ) -> Election:
     """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
     fault explains the election, and also nodes that don't respond. So does a ``first_failure``, which was observed."""

@@ -48,7 +48,7 @@ class WorkerProcess:
         plan: RunPlan,
         index: int,
         registry_file: str,
-        arguments: Sequence[str] = (),
+        arguments: Sequence[str],
         links: Sequence[int] = (),
         node: str = "",
     ) -> None:
@@ -141,9 +141,7 @@ class WorkerProcess:
         os.close(self._pipe)
 
 
-def start_processes(
-    plan: RunPlan, registry_file: str, arguments: Sequence[str], node: str = ""
-) -> Iterator[WorkerProcess]:
+def start_processes(plan: RunPlan, registry_file: str, arguments: Sequence[str], node: str) -> Iterator[WorkerProcess]:
     """Yield the only worker or, as ``locust --processes`` has them, a master and then its workers."""
     if plan.workers == 1:
         yield WorkerProcess(plan, 0, registry_file, arguments, node=node)

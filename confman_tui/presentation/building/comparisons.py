@@ -219,7 +219,7 @@ def _is_negligible_stall(row: MetricComparison) -> bool:
     return all(ClientStall(seconds, 0).is_negligible for seconds in (*row.old_values, *row.new_values))
 
 
-def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
+def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool) -> Section:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
     comparison = replace(comparison, metrics=tuple(row for row in comparison.metrics if not _is_negligible_stall(row)))
     rows = []

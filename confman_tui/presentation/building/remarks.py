@@ -338,7 +338,7 @@ def _warning_label(finding: Finding, names: NodeNames) -> str:
     return finding_label(finding) + in_brackets(subjects_text)
 
 
-def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
+def run_notes(run: ScenarioResult, names: NodeNames) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
     yield from changed_load_remarks(run)
     yield from stuck_node_notes(run, names)

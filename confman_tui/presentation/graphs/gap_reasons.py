@@ -38,7 +38,7 @@ class Slot(NamedTuple):
 
 
 def gap_reasons(
-    slots: Sequence[Slot], waits: WaitLog, downtimes: Iterable[Period], unobserved: Iterable[Period] = ()
+    slots: Sequence[Slot], waits: WaitLog, downtimes: Iterable[Period], unobserved: Iterable[Period]
 ) -> list[GapReason | None]:
     """Return the reason for each slot without a successful request, and None for the others. ``unobserved`` adds to the
     periods that ``waits`` has."""

@@ -55,7 +55,7 @@ def render_markdown(pages: Sequence[ResultPage]) -> str:
     return f"{whole_lines}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
 
 
-def render_verdict_and_table(badge: Badge, table: Table, intro: Sequence[str] = ()) -> str:
+def render_verdict_and_table(badge: Badge, table: Table, intro: Sequence[str]) -> str:
     verdict = _verdict(badge.text, badge.tone)
     return _joined([verdict, *map(_escape_sentence, intro), _section(Section(table), len(table.rows))]) + "\n"
 

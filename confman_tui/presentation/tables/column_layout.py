@@ -25,9 +25,9 @@ class ColumnLayout:
         rows: Sequence[Sequence[str]],
         width: int,
         left_aligned: Collection[int],
-        optional: Sequence[int] = (),
-        long: Sequence[int] = (),
-        summands: Sequence[int] = (),
+        optional: Sequence[int],
+        long: Sequence[int],
+        summands: Sequence[int],
     ) -> None:
         """The first of ``rows`` is the heading."""
         self._width = width

@@ -29,7 +29,7 @@ _NAME = "scenario"
 _FAILED = "failed %"
 
 
-def overview_table(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> Table:
+def overview_table(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> Table:
     """Return the `numbers_table` with each row's verdict in words, for Markdown, which has no bars."""
     numbers = numbers_table(comparisons, problems)
     verdicts = [row_answer(comparison) for comparison in comparisons]

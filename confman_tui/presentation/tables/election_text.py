@@ -33,7 +33,7 @@ _LEADER_STATES = {
 }
 
 
-def term_change_text(election: Election, separator: str = " to ") -> str:
+def term_change_text(election: Election, separator: str) -> str:
     """Return the term change, such as ``6 to 7``, or only the term if the leader did not change or restarted."""
     if election.term_after is None:
         return UNKNOWN_TEXT

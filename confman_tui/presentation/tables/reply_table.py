@@ -37,7 +37,7 @@ def failed_requests_table(groups: Iterable[FailureGroup], names: NodeNames, time
     return Table("Failed requests", _HEADING, rows, texts=3, long_columns=("reply",))
 
 
-def result_failures_table(result: ScenarioResult, names: NodeNames, label: str = "") -> Table:
+def result_failures_table(result: ScenarioResult, names: NodeNames, label: str) -> Table:
     """Tabulate the failures of all the result's repeats. ``label`` names the result on a page that has several."""
     outcomes = [run.outcome for run in runs_in(result)]
     groups = _tally_of(outcomes).groups

@@ -347,7 +347,7 @@ def unverified_writes_note(result: ScenarioResult) -> str:
     return "writes not verified" if result.verification is None and result.outcome.writes_ok > 0 else ""
 
 
-def read_outage_text(availability: NodeAvailability, *, load_reads: bool = True) -> str:
+def read_outage_text(availability: NodeAvailability, *, load_reads: bool) -> str:
     """Return a text such as ``served no reads for 5.2 s while others did``; empty if the node always served. If
     neither the load nor the read check sent reads, only the polls are known."""
     if not round(availability.unserved_s or 0.0, 1):

@@ -251,7 +251,7 @@ def _threshold_tone(threshold: ThresholdOutcome) -> Tone:
     return "good" if threshold.state is ThresholdState.PASSED else "plain"
 
 
-def wrong_keys_table(v: Verification | None, name_of: NodeNames = NO_NAMES) -> Table:
+def wrong_keys_table(v: Verification | None, name_of: NodeNames) -> Table:
     """Tabulate the first keys that the read-back ``v`` found lost, diverged or phantom, with what each node has."""
     if v is None or not v.failed:
         return NO_TABLE
@@ -268,9 +268,7 @@ def _wrong_key_row(key: BrokenKey, name_of: NodeNames) -> NameValueRow:
     return str(key.breach), "; ".join([key.key, *holds]), "bad"
 
 
-def resource_usage_table(
-    use: GeneratorUse | None, name_of: NodeNames = NO_NAMES, title: str = "Generator and nodes"
-) -> Table:
+def resource_usage_table(use: GeneratorUse | None, name_of: NodeNames, title: str = "Generator and nodes") -> Table:
     if use is None:
         return NO_TABLE
     rows = []

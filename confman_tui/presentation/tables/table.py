@@ -112,7 +112,7 @@ class Table:
             lines += layout.lines(row)
         return lines
 
-    def styled_lines(self, width: int = MAX_TABLE_WIDTH) -> list[StyledLine]:
+    def styled_lines(self, width: int) -> list[StyledLine]:
         """Return the dimmed heading and each row in its tone. If a row's name or a cell of ``long_columns`` does not
         fit even without the optional columns, it gets a line of its own."""
         if not self.rows:

@@ -94,7 +94,7 @@ class PairedResult(msgspec.Struct, frozen=True):
         measured differences below ``min_difference``."""
         return _detectable(self.deviation, self.pairs, self.needed_t, min_difference)
 
-    def pairs_to_detect(self, difference: float, min_difference: float = 0.0) -> int:
+    def pairs_to_detect(self, difference: float, min_difference: float) -> int:
         """Estimate how many pairs would find this true difference with `POWER`, if their scatter stays the same.
 
         ``difference`` must exceed ``min_difference``. The estimate is never below the present number of pairs.

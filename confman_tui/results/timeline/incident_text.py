@@ -114,7 +114,7 @@ def election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
     return with_advice(text.rstrip(), election_advice_text(election))
 
 
-def open_election_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
+def open_election_text(election: Election, name_of: NodeNames) -> str:
     """Return what is known of a leader's loss after which no new leader was seen."""
     outcome = "no new leader was seen"
     diagnosis = election.shown_diagnosis
@@ -165,7 +165,7 @@ def _silence_outcome_text(election: Election, name_of: NodeNames) -> str:
     return f"{name_of(election.new_leader)} still leads{term}"
 
 
-def stalled_writes_text(election: Election, name_of: NodeNames = NO_NAMES) -> str:
+def stalled_writes_text(election: Election, name_of: NodeNames) -> str:
     """Say on which nodes writes hung after other writes succeeded again. The number and length of the hung writes are
     given only if no client stall was measured: a stall is the same wait, plus the retry after it."""
     if own_stall_of(election) is not None and election.stalled_users:
@@ -194,12 +194,12 @@ def outage_text(outage: Outage, name_of: NodeNames = NO_NAMES, snapshot: LeaderS
     return "; ".join(filter(None, (text, outage.why, outage_cause(outage, name_of))))
 
 
-def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames = NO_NAMES) -> str:
+def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNames) -> str:
     text = f"{diagnosis_text(diagnosis, name_of, was_replaced=False)}. {unusual_lines_text(diagnosis, name_of)}"
     return with_advice(text.rstrip(), advice_text(diagnosis, has_logs=False, was_replaced=False))
 
 
-def outage_cause(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
+def outage_cause(outage: Outage, name_of: NodeNames) -> str:
     """Return what began the outage: neither a fault nor an election that came only in its course."""
     if outage.fault is not None:
         return "" if outage.began_before(outage.fault.at) else fault_text(outage.fault, name_of)
@@ -210,7 +210,7 @@ def outage_cause(outage: Outage, name_of: NodeNames = NO_NAMES) -> str:
     return outage.cause.removeprefix(f"{ElectionCause.NODE_GONE.text}: ")
 
 
-def recovery_text(recovery: NodeRecovery, name_of: NodeNames = NO_NAMES) -> str:
+def recovery_text(recovery: NodeRecovery, name_of: NodeNames) -> str:
     cost = recovery_impact_text(recovery) if recovery.over else "the run ended before the recovery was measured in full"
     return f"{name_of(recovery.node)} back: {'; '.join(filter(None, (recovery_steps_text(recovery), cost)))}"
 

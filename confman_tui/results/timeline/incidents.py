@@ -64,7 +64,7 @@ def time_in_run_text(result: ScenarioResult, at: float) -> str:
     return f"run {result.repeats[index].number}, {seconds(at - zeros[index])}"
 
 
-def incidents_of(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> tuple[Incident, ...]:
+def incidents_of(result: ScenarioResult, name_of: NodeNames) -> tuple[Incident, ...]:
     incidents = [incident for run in result.parts or [result] for incident in _incidents_of_run(run, name_of)]
     # What one poll has shown keeps its order when the times are rounded for saving.
     return tuple(sorted(incidents, key=lambda incident: round(incident.at, 4)))

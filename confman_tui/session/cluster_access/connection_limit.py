@@ -52,7 +52,7 @@ class ConnectionLimit(msgspec.Struct, frozen=True):
     def __str__(self) -> str:
         return f"{self.connections} connections from one address ({self.setting})"
 
-    def safe_users(self, request_timeout_s: float, stream_connections: int = 0) -> int:
+    def safe_users(self, request_timeout_s: float, stream_connections: int) -> int:
         """Return how many users can send to one node without exceeding the limit, even while the leader hangs."""
         available = max(self.connections - RESERVED_IN_STALL - stream_connections, 30)
         per_user = ceil(LEADER_STALL_DURATION_S / request_timeout_s)

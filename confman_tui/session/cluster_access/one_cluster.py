@@ -20,7 +20,7 @@ MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
 _FOLLOWING = frozenset((NodeState.FOLLOWER,))
 
 
-async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float = 0.0) -> None:
+async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float) -> None:
     """Raise UsageError if the endpoints have different cluster IDs or, where there is no ID, different leaders. If the
     session is ``writing``, also raise it if all endpoints are learners."""
     membership = monitor.membership

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Sequence
 
 from confman_tui.checks.data_location import full_disk_finding
-from confman_tui.core.child_process.start import StartChild, start
+from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.faults.control import CrashPhase, EndedNode, LocalClusterControl, full_disk_text
@@ -28,7 +28,7 @@ class NodeMonitor:
         on_crash: Callable[[EndedNode], None],
         emit: Sink,
         clock: Clock,
-        start_child: StartChild = start,
+        start_child: StartChild,
     ) -> None:
         self.crashes: list[tuple[float, EndedNode]] = []
         """Each node that has ended by itself, with the time at which that was noticed."""

@@ -29,7 +29,7 @@ class ThresholdMonitor:
         emit: Sink,
         clock: Clock,
         *,
-        is_trial: bool = False,
+        is_trial: bool,
     ) -> None:
         self.abort_reason = ""
         """The text of the failed threshold that ended the run; empty if none did."""

@@ -60,7 +60,7 @@ _TERM_WAIT_S = 2.0
 
 
 async def verify_and_build_result(
-    session: Session, run: ScenarioRun, *, open_ended: bool = False, progress: ProgressMonitor | None = None
+    session: Session, run: ScenarioRun, *, open_ended: bool, progress: ProgressMonitor | None = None
 ) -> ScenarioResult:
     """Close the run's history, read its writes back, run the checks, and return the result. ``open_ended`` means that
     the run has no duration. Such a run counts as stopped early only if the user stopped it."""

@@ -166,7 +166,7 @@ def downtime_limit_finding(
     rounds: Sequence[DrillRound],
     plan: DrillPlan,
     unrecovered_rounds: int,
-    between_rounds: Sequence[MeasuredDowntime] = (),
+    between_rounds: Sequence[MeasuredDowntime],
 ) -> Finding | None:
     """Check that writes resumed within ``--max-unavailable``; None if nothing to report.
 

@@ -51,7 +51,7 @@ def reject_unsupported_locustfile_options(plan: RunPlan, settings: Settings) -> 
         raise UsageError(f"{flag} is not supported with the locustfile {plan.workload.name}; {remedy}")
 
 
-async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bool = False) -> RunPlan:
+async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bool) -> RunPlan:
     """Have the workers import the plan's locustfile, if any, and return the plan with the file's digest. A load shape
     runs to its own end, unless the user has set a duration or the run ``is_step`` of a series. Returns soon after a
     stop. Raises UsageError if the file can't be run."""

@@ -6,7 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection
 from pathlib import Path
 
-from confman_tui.clients.shown_names import NO_NAMES, NodeNames
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.logged_errors import ErrorTally
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
@@ -26,7 +26,7 @@ _MAX_UNCERTAIN_SHARE_OF_WRITES = 0.1
 class RunNodes:
     """Used on the session's loop, except for `save_log`."""
 
-    def __init__(self, began: float, chosen_names: NodeNames = NO_NAMES) -> None:
+    def __init__(self, began: float, chosen_names: NodeNames) -> None:
         self._chosen_names = chosen_names
         self.began = began
         """When the run was prepared, shortly before its load; earlier lines are not saved."""

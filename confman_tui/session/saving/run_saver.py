@@ -187,7 +187,7 @@ class RunSaver:
     def is_in_sweep(self) -> bool:
         return self._series_recording is not None and self._series_recording.folder.manifest.kind is RunKind.SWEEP
 
-    def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
+    def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None) -> str:
         """Create a series' folder, adding ``fields`` to its manifest; return its ID, or "" on failure. Later runs are
         the series' steps."""
         self._end_run()

@@ -96,7 +96,7 @@ async def render_asciicast(
     size: tuple[int, int],
     title: str,
     command: str,
-    on_progress: Callable[[int, int], object] = lambda done, total: None,
+    on_progress: Callable[[int, int], object],
 ) -> bytes:
     """Render the recording as an asciicast of ``size`` (columns, rows), or raise `ResultsError`. ``title`` and
     ``command`` go into its header; ``on_progress`` is called with (frames done, total frames)."""

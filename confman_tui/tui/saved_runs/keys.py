@@ -38,7 +38,7 @@ def bindings() -> list[Binding]:
     ]
 
 
-def key_bar_hints(is_filtered: bool, has_series: bool = False) -> tuple[KeyHint, ...]:
+def key_bar_hints(is_filtered: bool, has_series: bool) -> tuple[KeyHint, ...]:
     """Return the key bar's entries. ``has_series`` adds the key that lists the steps of a series of runs."""
     return tuple(
         KeyHint(

@@ -229,7 +229,7 @@ class CapacityDialog(FormDialog[CapacityChoice]):
 
     SUBMIT_LABEL = "start the search"
 
-    def __init__(self, scenarios: Sequence[Scenario], defaults: CapacityChoice, flag_rate: float | None = None) -> None:
+    def __init__(self, scenarios: Sequence[Scenario], defaults: CapacityChoice, flag_rate: float | None) -> None:
         """``flag_rate`` is the value of ``--max-rate``. A ``--workload`` scenario must come last in ``scenarios``."""
         super().__init__()
         self._scenarios = scenarios

@@ -288,7 +288,7 @@ def log_line_for(event: Event, names: NodeNames, logged_elections: Collection[fl
     )
 
 
-def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:
+def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str) -> str:
     """Say when queued scenarios will start, or why they won't. ``stop_key`` is the hotkey that cancels them."""
     text = clean(run_lines.deferred_run_text(event))
     if not stop_key or isinstance(event, DeferredRunDropped) or event.after:

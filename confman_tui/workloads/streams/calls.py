@@ -58,9 +58,7 @@ class CallAttempt[T](msgspec.Struct, frozen=True):
     result: T | None
     """None if the call failed, which the checks treat as indeterminate."""
 
-    def to_operation(
-        self, kind: Kind, client_id: int, *, key: str = "", value: int = 0, revision: int = 0
-    ) -> Operation:
+    def to_operation(self, kind: Kind, client_id: int, *, key: str = "", value: int = 0, revision: int) -> Operation:
         """Return the history's record of this call. For a lease, ``revision`` is no revision, but a TTL in seconds or a
         `LeaseState`: see the table in `confman_tui.history.stream_records`."""
         outcome = WriteOutcome.UNKNOWN if self.result is None else WriteOutcome.ACKNOWLEDGED

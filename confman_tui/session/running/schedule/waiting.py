@@ -65,9 +65,9 @@ class Waiting:
         log: FaultLog,
         writes: WriteStream,
         now: float,
-        progress_check: ProgressTracker | None = None,
+        progress_check: ProgressTracker | None,
         *,
-        ends_the_load: bool = False,
+        ends_the_load: bool,
     ) -> None:
         """``number`` is that of the waiting step. If it is done already, these are the events of its ``until``."""
         self.missed: MissedEvent | None = None
