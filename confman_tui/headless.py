@@ -27,19 +27,13 @@ from confman_tui.core.event_loop import start_task
 from confman_tui.core.forced_exit import exit_now
 from confman_tui.core.streams import progress_without_blocking, write_result
 from confman_tui.core.text.numbers import estimated_time
-from confman_tui.headless_status import run_status as run_status
+from confman_tui.headless_status import run_status
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.printing.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
-from confman_tui.printing.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
-from confman_tui.printing.event_printer import QUIET_PHASES as QUIET_PHASES
-from confman_tui.printing.event_printer import TOPIC_PREFIXES as TOPIC_PREFIXES
-from confman_tui.printing.event_printer import WARMUP_LABEL as WARMUP_LABEL
-from confman_tui.printing.event_printer import Printer as Printer
-from confman_tui.printing.json_lines_printer import JsonLinesPrinter as JsonLinesPrinter
-from confman_tui.printing.line_printer import WarningsOnlyPrinter as WarningsOnlyPrinter
+from confman_tui.printing.event_printer import Printer
+from confman_tui.printing.json_lines_printer import JsonLinesPrinter
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.printing.watch_lines import summary_json_line
 from confman_tui.results.command import CommandResult, PartWithVerdict

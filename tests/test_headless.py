@@ -11,9 +11,9 @@ from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Bottleneck
-from confman_tui.headless import Printer
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.printing.event_printer import Printer
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import SeriesKind

@@ -18,7 +18,6 @@ from confman_tui.ab import words
 from confman_tui.ab.answer import UNDECIDED, Answer, AnswerKind, MetricOfLoad
 from confman_tui.ab.model import SIDES, Experiment, MeasuredLoad
 from confman_tui.ab.paired import compare_experiment
-from confman_tui.ab.words import LEGEND as LEGEND
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.documents import comparison_document

@@ -23,7 +23,6 @@ from confman_tui.api.keywords import (
     RunKeywords,
     StatusKeywords,
 )
-from confman_tui.api.keywords import FlagValue as FlagValue
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.api.result import Result, run_metrics
 from confman_tui.core import errors

@@ -18,8 +18,10 @@ from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core import errors
 from confman_tui.faults.control import LocalClusterControl
+from confman_tui.headless_status import run_status
 from confman_tui.launch.process_cluster import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.printing.event_printer import Printer
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
@@ -32,8 +34,8 @@ from confman_tui.settings.resolution import Flags
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.wording.verdicts import reason_text
 
-_FRONT_ENDS: dict[str, Callable[[Settings, MakeLocalCluster, headless.Printer], int]] = {
-    STATUS: headless.run_status,
+_FRONT_ENDS: dict[str, Callable[[Settings, MakeLocalCluster, Printer], int]] = {
+    STATUS: run_status,
     BENCH: headless.run_headless,
     DRILL: headless.run_drill,
     CAPACITY: headless.run_capacity,
@@ -204,7 +206,7 @@ class _PersistentCluster:
         pass
 
 
-class _ReplyCollector(headless.Printer):
+class _ReplyCollector(Printer):
     """Builds the reply from what a headless command would print."""
 
     def __init__(self) -> None:

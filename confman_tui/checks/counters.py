@@ -18,7 +18,6 @@ from dataclasses import replace
 from heapq import nsmallest
 from itertools import count
 
-from confman_tui.checks.durability.read_back import BEHIND
 from confman_tui.checks.durability.rules import KeyExpectation
 from confman_tui.checks.examples.clues import responded_at
 from confman_tui.checks.examples.of_counters import WrongCount, counter_example
@@ -29,7 +28,7 @@ from confman_tui.core.text.numbers import counted
 from confman_tui.history.example import Example, ExampleKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.operation import BEHIND, Kind, Operation
 from confman_tui.history.statement import Statement
 from confman_tui.history.violation_count import CountedKind, ViolationCount
 from confman_tui.history.write_outcome import WriteOutcome

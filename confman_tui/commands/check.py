@@ -13,7 +13,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from confman_tui import __version__
-from confman_tui.checks.durability.read_back import BEHIND, read_back_keys
+from confman_tui.checks.durability.read_back import read_back_keys
 from confman_tui.checks.durability.rules import KeyState
 from confman_tui.checks.linearizability import check_linearizable
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
@@ -23,7 +23,7 @@ from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
 from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, ParsedHistory, jepsen_lines
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import READ_BACK, Kind, Operation
+from confman_tui.history.operation import BEHIND, READ_BACK, Kind, Operation
 from confman_tui.presentation.building.headline import badge_of, subject_of
 from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.page import Badge, Headline

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.commands.compared_suites import NoComparableRunError, compare_with_earlier
-from confman_tui.commands.paired_runs import compare_all as compare_all
+from confman_tui.commands.paired_runs import compare_all
 from confman_tui.core.errors import (
     EXIT_INCONCLUSIVE,
     EXIT_OK,
@@ -23,13 +23,8 @@ from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.documents import comparisons_document
-from confman_tui.results.comparison.model import (
-    ComparisonVerdict,
-    RunComparison,
-)
-from confman_tui.results.comparison.text import (
-    worse_metrics_text,
-)
+from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
+from confman_tui.results.comparison.text import worse_metrics_text
 from confman_tui.results.suites import suites_among
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import COMPARE

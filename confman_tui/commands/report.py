@@ -8,7 +8,8 @@ from collections.abc import Sequence
 from io import TextIOWrapper
 from pathlib import Path
 
-from confman_tui.commands.compare import SIDE_SEPARATOR, compare_all, sides_of
+from confman_tui.commands.compare import SIDE_SEPARATOR, sides_of
+from confman_tui.commands.paired_runs import compare_all
 from confman_tui.commands.report_files import (
     HTML,
     JUNIT,

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import msgspec
 
-from confman_tui.core.link_impairment import Impair as Impair
+from confman_tui.core.link_impairment import Impair
 
 
 @dataclass(frozen=True, slots=True)

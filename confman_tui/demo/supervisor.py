@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import Literal
 
 from confman_tui.core.child_process.start import ChildProcess, start
-from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, NodeOptions, Partition
+from confman_tui.core.link_impairment import Impair
+from confman_tui.demo.node_contract import Heal, Isolate, NodeCommand, NodeOptions, Partition
 from confman_tui.demo.storage import upgrade
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.data_folder import DataFolder

@@ -20,7 +20,6 @@ from confman_tui.observer.builds.hasher import BuildHasher
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.own_logs import OwnLogs
 from confman_tui.observer.node_meter import NodeMeter
-from confman_tui.observer.node_meter import allocated_bytes as allocated_bytes
 from confman_tui.observer.reader_messages import EventsRead, NodeReading, ReaderCommand, ReaderOptions, SourcesRead
 
 PERIOD_S = 1.0

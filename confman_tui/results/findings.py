@@ -36,8 +36,7 @@ from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, pa
 from confman_tui.results.model import LOCUSTFILE_CHECK, DrillResult, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
-from confman_tui.results.tree import AnyResult as AnyResult
-from confman_tui.results.tree import runs_in
+from confman_tui.results.tree import AnyResult, runs_in
 
 _DOWNTIME_WITH_A_LEADER = "downtime with a leader"
 UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own writes are not verified"

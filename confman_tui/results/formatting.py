@@ -8,7 +8,6 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.clients.node_names import node_display_name as node_display_name
 from confman_tui.core.text.cell_width import one_line as one_line
 from confman_tui.core.text.cell_width import wrapped
 

@@ -10,7 +10,7 @@ from textual.content import Content
 from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.phases import phases_of
-from confman_tui.presentation.renderers.text_rounds import PHASE_GLYPHS as PHASE_GLYPHS
+from confman_tui.presentation.renderers.text_rounds import PHASE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import clean, pad, wrap_pieces
 

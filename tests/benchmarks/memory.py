@@ -259,9 +259,9 @@ def fail_for(finding: Any) -> None:
 async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, Any]:
     """Run through the hour; what it needed, in MB."""
     from confman_tui.checks.durability.verification import verify
-    from confman_tui.headless import Printer
     from confman_tui.presentation.building.command_pages import command_pages
     from confman_tui.presentation.renderers.plain_text import render_text
+    from confman_tui.printing.event_printer import Printer
     from confman_tui.results.command import CommandResult
     from confman_tui.session.cluster_access.connection import ClusterConnection
     from confman_tui.session.cluster_access.identify import IdentifiedCluster

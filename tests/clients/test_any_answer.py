@@ -18,7 +18,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.systems.interface import Access, Account
-from confman_tui.workloads.data.lease import tier_owners
+from confman_tui.workloads.data.claims import tier_owners
 from confman_tui.workloads.data.removal import take_inventory
 from confman_tui.workloads.data.seeding import reset_to_seeded
 from tests.support.hostile_node import Reply, bomb, hostile

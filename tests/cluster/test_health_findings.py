@@ -14,9 +14,10 @@ from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, Memb
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
-from confman_tui.session.event_log.event_codec import EventCodec, EventLineError
+from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import HealthChanged
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.files.event_lines import EventLineError
 from confman_tui.storage.files.health_event import FINDING_CLASSES
 from confman_tui.storage.files.health_json import health_finding_document
 from confman_tui.storage.files.quoted_finding import QuotedFinding

@@ -14,10 +14,10 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import check_terminal_supports_tui
 from confman_tui.core.text import glyphs as signs
+from confman_tui.presentation.renderers.text_rounds import PHASE_GLYPHS
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
-from confman_tui.tui.election_bars import PHASE_GLYPHS
 from confman_tui.tui.saved_runs.listing import RunMarker
 from tests.support.program import environment
 

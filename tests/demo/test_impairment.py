@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 
-from confman_tui.demo.node_contract import Impair
+from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.raft.impairment import MAX_DELAYED_MESSAGES, Impairment
 from confman_tui.demo.raft.log_matching import Message
 from tests.support.waiting import DEADLINE_S

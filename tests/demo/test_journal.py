@@ -11,8 +11,8 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, pr
 from pysyncobj.config import SERIALIZER_STATE
 
 from confman_tui.core.machine.disk import DamagedError
-from confman_tui.demo.storage.journal import NodeJournal, RaftEntry
-from confman_tui.demo.storage.journal_file import encode_record
+from confman_tui.demo.storage.journal import NodeJournal
+from confman_tui.demo.storage.journal_file import RaftEntry, encode_record
 from confman_tui.demo.storage.snapshot import SLICE_CHARACTERS, SLICE_ROWS, LastEntries, Snapshots, row_slices
 from confman_tui.demo.storage.startup import align_journal
 from confman_tui.demo.storage.store import Store

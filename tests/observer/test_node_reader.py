@@ -12,8 +12,9 @@ from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
 from confman_tui.core.secret import remember
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.observer.logs import log_tail
+from confman_tui.observer.logs.lines import MAX_LINE_CHARS
 from confman_tui.observer.logs.log_tail import LogTail
-from confman_tui.observer.node_reader import allocated_bytes
+from confman_tui.observer.node_meter import allocated_bytes
 from confman_tui.systems.launch import DEFAULT_MARKS
 from tests.support.launches import CRASH_LOG
 
@@ -80,7 +81,7 @@ def test_a_secret_is_hidden_even_if_it_is_written_in_parts_or_coloured(tmp_path)
     tail = LogTail("a", log := tmp_path / "node.log", ())
     append(log, "key hunt")
     assert tail.read(NOW) == []
-    append(log, b"er\x1b[0m22 \xff\x07\r\n" + b"x" * (log_tail.MAX_LINE_CHARS - 4) + b"hunter22\n")
+    append(log, b"er\x1b[0m22 \xff\x07\r\n" + b"x" * (MAX_LINE_CHARS - 4) + b"hunter22\n")
     first, cut = tail.read(NOW)
     assert first.text == "key (hidden) \ufffd"
     assert cut.text.endswith("x(hid")

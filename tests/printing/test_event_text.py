@@ -13,9 +13,9 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.printing.event_line import Topic
 from confman_tui.printing.event_text import log_line_of
+from confman_tui.results.model import DrillRound
 from confman_tui.session.events import (
     DeferredRunDropped,
-    DrillRound,
     DrillRoundEnded,
     ElectionMeasured,
     FactObserved,

@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.commands.compare import compare_all, sides_of
+from confman_tui.commands.compare import sides_of
+from confman_tui.commands.paired_runs import compare_all
 from confman_tui.load.metrics import totals
 from confman_tui.presentation.building.count_time import time_tile
 from confman_tui.presentation.building.run_pages import series_page

@@ -12,12 +12,12 @@ from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK
 from confman_tui.core.tiers import owner_namespace
 from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.printing.event_line import Topic
 from confman_tui.results.timeline.between_runs import RestartBetweenRuns
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import ClusterRestarted, Level, NoticeGiven, ScenarioStarted
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.after_restart import follow_restarts
-from confman_tui.tui.state.event_log import Topic
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.state.updates import apply
 from confman_tui.tui.time_series.store import History

@@ -8,7 +8,7 @@ from pathlib import Path
 from pysyncobj.config import SERIALIZER_STATE
 
 from confman_tui.demo.storage import log_entries
-from confman_tui.demo.storage.journal import RaftEntry
+from confman_tui.demo.storage.journal_file import RaftEntry
 from confman_tui.demo.storage.snapshot import Snapshots
 from confman_tui.demo.storage.store import Store
 

@@ -18,13 +18,12 @@ from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.outcome import NodeOutcome, RunOutcome
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.model import ScenarioResult
+from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
     CpuUseSampled,
     DrillResult,
-    DrillRound,
     DrillRoundEnded,
     ElectionMeasured,
     Event,

@@ -7,10 +7,10 @@ import pytest
 from confman_tui.clients.metrics.activity import NodeActivity, NodeScrape
 from confman_tui.clients.metrics.exposition import parse
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, SCRAPED_METRICS, MetricGraph, MetricSource
+from confman_tui.clients.node_names import node_display_name
 from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import NodeMetrics
 from confman_tui.session.events import ClusterChanged, MetricsScraped
 from confman_tui.storage.files.scenario_json import metrics_document

@@ -9,11 +9,12 @@ from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.elections.election import ElectionCause
+from confman_tui.printing.event_line import Topic
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved, WindowClosed
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_bars import bars_on_common_scale
-from confman_tui.tui.state.event_log import Topic, election_line
+from confman_tui.tui.state.event_log import election_line
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply
 from tests.support import screen_story

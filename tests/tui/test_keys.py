@@ -13,6 +13,7 @@ from textual.widgets import Input, OptionList
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.faults.injector import FaultPlan
+from confman_tui.printing.event_line import Topic
 from confman_tui.session.events import (
     ClusterChanged,
     DrillRoundEnded,
@@ -41,7 +42,6 @@ from confman_tui.tui.screens.fault import FaultDialog
 from confman_tui.tui.screens.forms import DrillDialog, OverridesDialog
 from confman_tui.tui.screens.help import HelpDialog, first_steps_of
 from confman_tui.tui.screens.rounds import RoundsDialog
-from confman_tui.tui.state.event_log import Topic
 from confman_tui.tui.textual_hacks import CellsUpdate
 from confman_tui.tui.widgets.cards import NodeCard
 from tests.support import screen_story

@@ -12,15 +12,10 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.session.events import (
-    ElectionMeasured,
-    FactObserved,
-    FaultCaused,
-    LeftoversFound,
-    WindowRevised,
-)
+from confman_tui.printing.event_line import Topic
+from confman_tui.session.events import ElectionMeasured, FactObserved, FaultCaused, LeftoversFound, WindowRevised
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, Topic, log_line_for
+from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, log_line_for
 from tests.support import screen_story
 
 

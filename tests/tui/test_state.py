@@ -5,6 +5,7 @@ from dataclasses import replace
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.history.write_verdict import Verification
+from confman_tui.printing.event_line import Topic
 from confman_tui.session.events import (
     ClusterChanged,
     LeftoversFound,
@@ -21,7 +22,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.tui.state.event_log import MAX_LINES, Topic
+from confman_tui.tui.state.event_log import MAX_LINES
 from confman_tui.tui.state.rows import RowStatus
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply, queue_scenarios

@@ -14,8 +14,7 @@ from itertools import groupby
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, KeyExpectation, VerificationCounts, expectation_of
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import BEHIND as BEHIND
-from confman_tui.history.operation import NO_VALUE, Kind, Operation
+from confman_tui.history.operation import BEHIND, NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 

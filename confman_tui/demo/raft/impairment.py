@@ -11,7 +11,7 @@ import random
 from collections import deque
 from collections.abc import Callable
 
-from confman_tui.demo.node_contract import Impair
+from confman_tui.core.link_impairment import Impair
 from confman_tui.demo.raft.log_matching import Message
 
 MAX_DELAYED_MESSAGES = 10_000

@@ -22,8 +22,7 @@ from pysyncobj.journal import Journal
 
 from confman_tui.core.machine import disk
 from confman_tui.demo.storage import journal_file, meta
-from confman_tui.demo.storage.journal_file import FILE_HEADER_BYTES, EndMark, encode_record
-from confman_tui.demo.storage.journal_file import RaftEntry as RaftEntry
+from confman_tui.demo.storage.journal_file import FILE_HEADER_BYTES, EndMark, RaftEntry, encode_record
 
 log = logging.getLogger(__name__)
 

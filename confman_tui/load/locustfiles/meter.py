@@ -39,7 +39,7 @@ from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.workers.protocol.messages import sanitize_text
 from confman_tui.measurement.failure_causes import REFUSAL_CAUSES, Cause
 from confman_tui.measurement.outcome import CutOffRequest
-from confman_tui.measurement.sample import UNKNOWN_NODE as UNKNOWN_NODE
+from confman_tui.measurement.sample import UNKNOWN_NODE
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import HttpRequest, Refusal, System

@@ -9,7 +9,6 @@ from pathlib import Path
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import ZONE_STEP_S, time_of, whole_zones_s
 from confman_tui.observer.logs.growing_file import FileIdentity, GrowingFile, regular_file_at
-from confman_tui.observer.logs.lines import MAX_LINE_CHARS as MAX_LINE_CHARS
 from confman_tui.observer.logs.lines import LineSplitter, UndatedLine
 
 MAX_READ_BYTES = 1024 * 1024

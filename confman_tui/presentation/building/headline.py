@@ -41,7 +41,7 @@ from confman_tui.results import lower_bounds
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.disturbances import load_changes
-from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
+from confman_tui.results.findings import findings_of, first_non_linearizable_reads
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.leader_snapshots import is_stall_in_snapshot
@@ -52,7 +52,7 @@ from confman_tui.results.shown_stall import leading_stall, shown_stall
 from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.thresholds.text import current_value_text, metric_text
-from confman_tui.results.tree import runs_in
+from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import State, Verdict, label_of, reason_label, verdict_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
 

@@ -14,9 +14,7 @@ from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.presentation.graphs.gap_reasons import GapReason, Slot, gap_reasons, unpolled_periods
-from confman_tui.presentation.graphs.graph import Lane as Lane
-from confman_tui.presentation.graphs.graph import Line, Mark
-from confman_tui.presentation.graphs.graph import Span as Span
+from confman_tui.presentation.graphs.graph import Lane, Line, Mark, Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.disruptions import Outage

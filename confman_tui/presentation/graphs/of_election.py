@@ -40,8 +40,7 @@ from confman_tui.presentation.graphs.election_lanes import (
     stall_end_s,
     writes_lane,
 )
-from confman_tui.presentation.graphs.election_rows import ElectionRow as ElectionRow
-from confman_tui.presentation.graphs.election_rows import election_rows
+from confman_tui.presentation.graphs.election_rows import ElectionRow, election_rows
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.timeline.incident_text import election_cause_text, stalled_writes_text
 

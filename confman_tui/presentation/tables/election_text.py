@@ -18,7 +18,6 @@ from confman_tui.presentation.tables.phase_columns import (
     phase_columns,
 )
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 
 NO_STALL_TEXT = "none"

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from confman_tui.clients.node_names import node_display_name
 from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
@@ -31,7 +32,6 @@ from confman_tui.core.text.numbers import (
     short_seconds,
 )
 from confman_tui.presentation.tables.table import Table, Tone
-from confman_tui.results.formatting import node_display_name
 
 HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
 SEVERITY_TONES: dict[Severity, Tone] = {

@@ -8,8 +8,7 @@ from dataclasses import dataclass, replace
 from itertools import chain, compress, repeat
 
 from confman_tui.presentation.tables.column_layout import ColumnLayout
-from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH as MAX_TABLE_WIDTH
-from confman_tui.presentation.tables.terminal import PLAIN, Style, StyledLine, Terminal
+from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, StyledLine, Terminal
 from confman_tui.presentation.tables.terminal import Tone as Tone
 from confman_tui.results.formatting import one_line, wrap_for_terminal
 

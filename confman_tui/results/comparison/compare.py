@@ -45,8 +45,7 @@ from confman_tui.results.comparison.notes import (
     omitted_percentiles_text,
     too_few_samples_text,
 )
-from confman_tui.results.comparison.pooling import PooledSamples, pool_result, pool_runs, summarize_side
-from confman_tui.results.comparison.pooling import SavedRun as SavedRun
+from confman_tui.results.comparison.pooling import PooledSamples, SavedRun, pool_result, pool_runs, summarize_side
 from confman_tui.results.comparison.samples import compare_samples, independent_samples
 from confman_tui.results.comparison.warm_sides import are_known_warm
 from confman_tui.results.comparison.withheld import without_unproven_verdicts

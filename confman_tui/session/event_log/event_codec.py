@@ -13,8 +13,6 @@ import msgspec
 
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.session.events import Event, HealthChanged, SampleRecorded
-from confman_tui.storage.files.event_lines import EventLineError as EventLineError
-from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError
 from confman_tui.storage.files.event_lines import saved_name
 from confman_tui.storage.files.health_event import HealthAwareDecoder, saved_health
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 
 from confman_tui.session.event_log.event_codec import EventCodec
-from confman_tui.storage.files.event_lines import RawEventLine as RawEventLine
 from confman_tui.storage.migrations.events import UpgradedEventLines
 
 

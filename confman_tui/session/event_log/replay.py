@@ -13,8 +13,7 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.results.model import DrillResult
 from confman_tui.results.timeline.observed_events import WindowClosed, WindowRevised
 from confman_tui.session.commands import RefusingSession
-from confman_tui.session.event_log.event_codec import EventLineError
-from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
+from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import (
     DrillRoundEnded,
     ElectionAdvanced,
@@ -25,6 +24,7 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
+from confman_tui.storage.files.event_lines import EventLineError, RawEventLine
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.from_events.completion import Completion
 

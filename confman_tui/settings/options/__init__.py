@@ -12,7 +12,7 @@ from typing import Any
 from confman_tui.core.text.command_lines import program_name
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import scenarios
-from confman_tui.settings.command_table import AB, COMMANDS, EXPORT_FORMATS, HUNT, REPORT_FORMATS, CommandTraits
+from confman_tui.settings.command_table import AB, COMMANDS, HUNT, CommandTraits
 from confman_tui.settings.options.checks import CheckOptions
 from confman_tui.settings.options.cluster import ClusterOptions
 from confman_tui.settings.options.data import DataOptions
@@ -28,13 +28,11 @@ from confman_tui.settings.options.monitoring import WatchOptions
 from confman_tui.settings.options.results import ResultOptions
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.options.tui import TuiOptions
-from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
+from confman_tui.settings.options.workers import WorkerOptions
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import Setting
 from confman_tui.settings.setting_secrets import shown_setting
 from confman_tui.settings.values import VerifyMode
-
-__all__ = ["BY_FLAG", "BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
 
 _NOT_STORED = (
     "api_key",

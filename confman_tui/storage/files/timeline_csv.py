@@ -15,6 +15,7 @@ from typing import TextIO
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
+from confman_tui.clients.node_names import node_display_name
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
@@ -25,7 +26,7 @@ from confman_tui.measurement.failure_causes import NOT_THE_CLUSTERS_CAUSES, Caus
 from confman_tui.measurement.generator_use import gauges_of
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorSample
-from confman_tui.results.formatting import iso, node_display_name
+from confman_tui.results.formatting import iso
 from confman_tui.storage.files.output_folder import os_error_text
 
 _COLUMNS_BEFORE_FAILURE_COUNTS = ("time", "users", "ok", "reads_ok", "writes_ok", "warmup")

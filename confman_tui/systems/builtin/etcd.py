@@ -14,7 +14,7 @@ from typing import Any, Final
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS
 from confman_tui.systems.base64_value import EncodedValue, base64_of, text_of
 from confman_tui.systems.builtin import etcd_health
-from confman_tui.systems.builtin.etcd_health import REQUIRE_LEADER_HEADERS as REQUIRE_LEADER_HEADERS
+from confman_tui.systems.builtin.etcd_health import REQUIRE_LEADER_HEADERS
 from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
     ACCEPT_HEADERS,

@@ -6,7 +6,7 @@ import json
 from base64 import b64decode
 
 from confman_tui.systems.base64_value import base64_of
-from confman_tui.systems.builtin.etcd import REQUIRE_LEADER_HEADERS
+from confman_tui.systems.builtin.etcd_health import REQUIRE_LEADER_HEADERS
 from confman_tui.systems.interface import HttpRequest, message_line
 from confman_tui.systems.streams.interface import (
     Call,

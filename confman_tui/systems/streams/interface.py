@@ -7,7 +7,6 @@ from collections.abc import Generator, Sequence
 from enum import IntEnum
 from typing import Any, NamedTuple, Protocol
 
-from confman_tui.systems.cas import MALFORMED as MALFORMED
 from confman_tui.systems.interface import HttpRequest
 
 

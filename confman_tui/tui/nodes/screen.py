@@ -10,7 +10,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
-from confman_tui.results.formatting import node_display_name
+from confman_tui.clients.node_names import node_display_name
 from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeWindow
 from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer

@@ -15,8 +15,7 @@ from confman_tui.cluster.states import FactKind
 from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
 from confman_tui.printing import cluster_lines, event_text, health_lines, run_lines
-from confman_tui.printing.event_line import EventLine
-from confman_tui.printing.event_line import Topic as Topic
+from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.results.timeline import incident_text
 from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
 from confman_tui.session.events import (

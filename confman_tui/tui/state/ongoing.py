@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from confman_tui.cluster.states import FactKind, NodeState
+from confman_tui.printing.event_line import Topic
 from confman_tui.session.events import Level
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.tui.state.event_log import LogLine, Topic
+from confman_tui.tui.state.event_log import LogLine
 from confman_tui.tui.state.ui_state import UiState
 
 _STATE_BY_FACT = {

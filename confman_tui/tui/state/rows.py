@@ -24,7 +24,7 @@ from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_f
 from confman_tui.settings.workload import Workload
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
-from confman_tui.tui.time_series.samples import has_a_rate as has_a_rate
+from confman_tui.tui.time_series.samples import has_a_rate
 from confman_tui.tui.time_series.store import History
 
 DRILL_SCENARIO = Scenario("e", "drill", 10, 0.0, Target.LEADER, Workload.put_get(1.0, (0.05, 0.1)))

@@ -71,11 +71,12 @@ from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.state.event_log import LogLine, election_line, log_line_for
 from confman_tui.tui.state.node_logs import OwnLogsState
 from confman_tui.tui.state.repeated_limits import without_repeated_limit
-from confman_tui.tui.state.rows import Row, RowStatus, has_a_rate, workload_row
+from confman_tui.tui.state.rows import Row, RowStatus, workload_row
 from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.session_steps import steps_after
 from confman_tui.tui.state.ui_state import Batch, UiState
 from confman_tui.tui.text import clean
+from confman_tui.tui.time_series.samples import has_a_rate
 
 MAX_ELECTIONS = 500
 

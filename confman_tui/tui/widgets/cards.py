@@ -21,8 +21,8 @@ from textual.content import Content
 from textual.css.types import EdgeType
 from textual.events import Click
 
+from confman_tui.clients.node_names import node_display_name
 from confman_tui.cluster.states import FAILED_STATES, STATE_TEXT, NodeState, NodeView
-from confman_tui.results.formatting import node_display_name
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle

@@ -12,11 +12,12 @@ from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
 from confman_tui.core.text import numbers
+from confman_tui.printing.event_line import Topic
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_messages import ElectionChosen
 from confman_tui.tui.keys.border import BorderKeys, border_line
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
+from confman_tui.tui.state.event_log import LogLine, next_topic
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit

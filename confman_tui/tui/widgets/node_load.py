@@ -9,8 +9,8 @@ from confman_tui.results.slow_nodes import is_outlier
 from confman_tui.session.events import Phase
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.state.rows import has_a_rate
 from confman_tui.tui.text import Part, PartRank
+from confman_tui.tui.time_series.samples import has_a_rate
 
 
 def current_sample(frame: Frame) -> SecondSample | None:

@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from textual.content import Content
 from textual.events import Click
 
+from confman_tui.clients.node_names import node_display_name
 from confman_tui.cluster.start_advice import system_to_start
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState
 from confman_tui.core.text import numbers
-from confman_tui.results.formatting import node_display_name
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles

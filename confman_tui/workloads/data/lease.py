@@ -34,7 +34,6 @@ from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner, expired_owners, list_claims
-from confman_tui.workloads.data.claims import tier_owners as tier_owners
 from confman_tui.workloads.data.removal_marks import is_marked, remove_marks
 
 MAX_CLAIM_BYTES: Final = 4096

@@ -15,8 +15,9 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.systems.cas import MALFORMED
 from confman_tui.systems.streams import STREAMS
-from confman_tui.systems.streams.interface import MALFORMED, Call, CallResponse
+from confman_tui.systems.streams.interface import Call, CallResponse
 
 MAX_REQUESTS_IN_FLIGHT = 16
 """Open watches don't count toward this limit."""

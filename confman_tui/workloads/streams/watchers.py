@@ -17,7 +17,8 @@ from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.systems.streams.interface import MALFORMED, Call, CallResponse, Changes
+from confman_tui.systems.cas import MALFORMED
+from confman_tui.systems.streams.interface import Call, CallResponse, Changes
 from confman_tui.workloads.streams.calls import RETRY_DELAY_S, StreamCaller
 
 WRITERS = 24

@@ -7,8 +7,9 @@ from typing import get_args
 import msgspec
 import pytest
 
-from confman_tui.session.event_log.event_codec import EVENT_TYPES, EventCodec, EventLineError, UnknownEventError
+from confman_tui.session.event_log.event_codec import EVENT_TYPES, EventCodec
 from confman_tui.session.events import Event, Level, NoticeGiven, SampleRecorded
+from confman_tui.storage.files.event_lines import EventLineError, UnknownEventError
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from tests.support.any_value import AnyValue
 from tests.support.model_values import field_names

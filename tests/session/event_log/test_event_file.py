@@ -22,7 +22,7 @@ from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.storage.files import event_lines
 from confman_tui.storage.files.output_folder import ResultsError
-from confman_tui.storage.runs.run_folder import RunFolder
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME, RunFolder
 from tests.support.screen_story import START, election_run
 from tests.support.waiting import wait_for
 

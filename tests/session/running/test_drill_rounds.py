@@ -10,10 +10,10 @@ from confman_tui.elections.election import Election
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
+from confman_tui.results.model import DrillRound
 from confman_tui.results.reasons.statements import NodeLost
 from confman_tui.results.statistics.drill_rounds import downtimes, round_downtime
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.injection import FaultInjectionMethods

@@ -21,7 +21,7 @@ from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from confman_tui.settings.options.run_parameters import NextRuns
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME, RUNS_FOLDER
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.kept_files import contents
 from tests.support.keys import ADMIN

@@ -18,8 +18,8 @@ from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.core.tiers import PROBE_NAMESPACE, owner_namespace
 from confman_tui.workloads.data import claims, removal
 from confman_tui.workloads.data import lease as lease_module
-from confman_tui.workloads.data.claims import expired_owners
-from confman_tui.workloads.data.lease import LeaseHeldError, TierLease, TierOwner, tier_owners
+from confman_tui.workloads.data.claims import expired_owners, tier_owners
+from confman_tui.workloads.data.lease import LeaseHeldError, TierLease, TierOwner
 from tests.support.waiting import DEADLINE_S, until
 from tests.support.watched_cluster import watched_client
 

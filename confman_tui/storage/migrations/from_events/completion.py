@@ -13,7 +13,7 @@ from statistics import fmean
 import msgspec
 
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.clients.node_names import short_names
+from confman_tui.clients.node_names import node_display_name, short_names
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.paths import EVENT_LOG_NAME, MANIFEST_NAME
 from confman_tui.elections.diagnosis.causes import of_fault
@@ -25,7 +25,6 @@ from confman_tui.elections.record.ordering import in_causal_order
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.measurement.saturation import GeneratorSample
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import node_display_name
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.thresholds.objective import with_machine_of
