@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.cluster.health.findings.health_finding import Severity
 from confman_tui.cluster.health.findings.of_members import SlowFsync
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Bottleneck

@@ -9,11 +9,11 @@ import msgspec
 
 from confman_tui.ab.model import FORMAT_VERSION, Experiment
 from confman_tui.ab.result import ExperimentResult
+from confman_tui.core.errors import ResultsError
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.experiments import upgraded_experiment
 from confman_tui.storage.runs.run_store import StoredRun
 

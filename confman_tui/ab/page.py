@@ -22,6 +22,7 @@ from confman_tui.ab.words import (
     verdict_text,
 )
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import expected_reads_text
@@ -44,7 +45,6 @@ from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.metrics import OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES
 from confman_tui.results.comparison.model import MetricComparison, RunComparison
-from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import VerdictReason, verdict_from_reasons
 

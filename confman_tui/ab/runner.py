@@ -28,6 +28,7 @@ from confman_tui.core.errors import (
     EXIT_SAVE_FAILED,
     ExitReason,
     Reason,
+    ResultsError,
 )
 from confman_tui.results.command import CommandResult
 from confman_tui.results.verdict import verdict_from_reasons
@@ -35,7 +36,7 @@ from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.fresh_cluster.fresh_run import StoppableRunner
 from confman_tui.session.fresh_cluster.pause_detector import Pause, PauseDetector
-from confman_tui.storage.files.output_folder import ResultsError, check_writable
+from confman_tui.storage.files.output_folder import check_writable
 from confman_tui.wording.of_runs import busy_machine_warning
 
 MAX_RETAKES = 3

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from confman_tui.ab.answer import Answer, AnswerKind, MetricOfLoad, SampleReason
 from confman_tui.ab.model import SIDES, Difference, Experiment, ExperimentSample, RetakenPair, SideName
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict
 from confman_tui.results.comparison.text import change_text
-from confman_tui.results.formatting import one_line
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.pauses import pause_text
 from confman_tui.results.statistics.paired_test import MIN_PAIRS

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus

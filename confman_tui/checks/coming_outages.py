@@ -6,9 +6,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.checks.alarms import is_blocking_alarm
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
 from confman_tui.cluster.health.findings.of_members import QuotaNearlyUsed
 from confman_tui.cluster.health.findings.of_setup import CertificateExpires
-from confman_tui.cluster.health.model import HealthFinding, Problem
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 

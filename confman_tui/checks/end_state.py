@@ -9,7 +9,8 @@ from msgspec import structs
 
 from confman_tui.cluster.downtime.part_lists import parts_text
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.unobserved import Blindness

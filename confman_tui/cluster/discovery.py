@@ -11,11 +11,11 @@ from itertools import combinations
 from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import NoLeaderError
-from confman_tui.cluster.membership import Membership, RaftMember
+from confman_tui.cluster.membership import Membership
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 from confman_tui.core.event_loop import cancel_and_wait, start_task, successes_of
 from confman_tui.systems.interface import Status
-from confman_tui.systems.members import ListsMembers, MemberList
+from confman_tui.systems.members import ListsMembers, MemberList, RaftMember
 from confman_tui.systems.signs import signs_of
 
 TIMEOUT_S = 2.0

@@ -10,8 +10,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.node_record import NodeRecord
-from confman_tui.cluster.states import ClusterView, NodeState, NodeView, PollKind
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 
 
 class PresumedLoss:

@@ -25,6 +25,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from confman_tui.clients.node_names import NodeAliases
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NO_TERM, NodeRecord
 from confman_tui.cluster.reported_leaders import (
@@ -33,7 +34,7 @@ from confman_tui.cluster.reported_leaders import (
     follower_of_unlisted_leader,
     serving_follower,
 )
-from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
+from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll
 from confman_tui.core.quorum import quorum_of
 
 _FIRST_HEARTBEATS_S = 0.5

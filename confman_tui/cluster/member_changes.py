@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
-from confman_tui.cluster.membership import Membership, RaftMember
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.text.numbers import plural_s
+from confman_tui.systems.members import RaftMember
 
 
 def membership_changes(

@@ -25,8 +25,7 @@ from dataclasses import dataclass, replace
 from confman_tui.clients.addresses import normalise
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.quorum import quorum_of
-from confman_tui.systems.members import MemberCount, MemberList
-from confman_tui.systems.members import RaftMember as RaftMember
+from confman_tui.systems.members import MemberCount, MemberList, RaftMember
 
 
 @dataclass(frozen=True, slots=True)

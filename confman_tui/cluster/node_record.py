@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
-from confman_tui.cluster.states import NodeState, NodeView, Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import NodeState, NodeView, Poll
 
 NO_TERM = -1
 """Stands for an unknown term; it is lower than any real one."""

@@ -13,9 +13,10 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.missed_terms import MissedTerms
 from confman_tui.cluster.polling_mode import MonitoringIntervals
-from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
+from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll
 from confman_tui.cluster.unobserved import Blindness, FailedProcess, Unobserved, UnobservedTime
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.silence import MIN_UNOBSERVED_S

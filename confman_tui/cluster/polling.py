@@ -28,11 +28,11 @@ from confman_tui.clients.exchange import compression_of, transport_for
 from confman_tui.clients.http_failures import classify, is_proxy_error
 from confman_tui.clients.login.poll_token import PollToken, Renewal
 from confman_tui.clients.login.sender import LoginSender
-from confman_tui.clients.poll_kind import TIMED_OUT
+from confman_tui.clients.poll_kind import TIMED_OUT, PollKind
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.throttle import Throttle, retry_after_s
 from confman_tui.clients.tls import plain_context
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.event_loop import cancel_and_wait, start_task

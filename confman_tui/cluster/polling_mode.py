@@ -15,15 +15,8 @@ from enum import Enum, auto
 
 import msgspec
 
-from confman_tui.cluster.states import (
-    FAILED_STATES,
-    HEALTHY_STATES,
-    REFUSAL_STATES,
-    ClusterView,
-    NodeState,
-    Poll,
-    PollKind,
-)
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, REFUSAL_STATES, ClusterView, NodeState, Poll
 from confman_tui.core.silence import (
     DEFAULT_FAST_POLL_S,
     DEFAULT_POLL_S,

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.leader_loss import PresumedLoss, as_follower
 from confman_tui.cluster.leadership import LeaderTracker
 from confman_tui.cluster.node_record import NodeRecord
-from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState, PollKind
+from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState
 
 
 def update_role_since(node: NodeRecord, tracker: LeaderTracker, loss: PresumedLoss | None, at: float) -> None:

@@ -21,8 +21,7 @@ from enum import StrEnum
 
 import msgspec
 
-from confman_tui.clients.poll_kind import ConnectionCheck
-from confman_tui.clients.poll_kind import PollKind as PollKind
+from confman_tui.clients.poll_kind import ConnectionCheck, PollKind
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.quorum import quorum_of

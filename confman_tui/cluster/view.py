@@ -26,13 +26,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.leader_loss import PresumedLoss
 from confman_tui.cluster.leadership import LeaderTracker
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NO_TERM, NodeRecord
 from confman_tui.cluster.reported_leaders import MAX_ELECTION_TO_SERVING_S
 from confman_tui.cluster.role_since import update_role_since
-from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll
 from confman_tui.core.silence import MAX_AGE_WHILE_REFUSED_S
 
 _FAILURE_FACTS: dict[NodeState, FactKind] = {

@@ -18,6 +18,7 @@ from confman_tui.checks.durability.rules import KeyState
 from confman_tui.checks.linearizability import check_linearizable
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.encoding import NotUtf8Error
 from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
@@ -29,11 +30,10 @@ from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.page import Badge, Headline
 from confman_tui.presentation.renderers.plain_text import head_lines, remark_lines
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
-from confman_tui.results.formatting import one_line
+from confman_tui.results.formatting import to_json
 from confman_tui.results.reasons.statements import RunDidNotPass
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.settings import Settings
-from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.history_file import read_history
 from confman_tui.storage.files.output_folder import os_error_text, replacing
 from confman_tui.storage.runs.run_store import RunStore

@@ -8,12 +8,12 @@ import msgspec
 
 from confman_tui.commands.paired_runs import compare_all
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables.comparison_notes import sides_title
 from confman_tui.results.comparison.failed_baselines import noting_failed, why_failed
 from confman_tui.results.comparison.model import ComparisonNote, NotComparableError, NoteRank, RunComparison
-from confman_tui.results.formatting import one_line
 from confman_tui.results.suites import Suite, suites_among
 from confman_tui.storage.previous_suite import MAX_SUITES_TRIED
 from confman_tui.storage.runs.run_store import RunStore, StoredRun

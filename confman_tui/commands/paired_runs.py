@@ -17,18 +17,17 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError, UsageError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import (
     NotComparableError,
     RunComparison,
     UncomparedRows,
 )
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import RelatedRuns, step_setting_text
 from confman_tui.results.run_kind import RunKind
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_store import StoredRun, related_runs_in
 

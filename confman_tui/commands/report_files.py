@@ -20,9 +20,10 @@ from confman_tui.ab.page import experiment_page
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.commands.paired_runs import compare_all
 from confman_tui.commands.shared_report import save_shared_report
-from confman_tui.core.errors import ConfmanTuiError, UsageError
+from confman_tui.core.errors import ConfmanTuiError, ResultsError, UsageError
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.secret import hide_in_output
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.hunt.json_file import saved_hunt
 from confman_tui.hunt.model import Hunt
 from confman_tui.hunt.page import hunt_page
@@ -44,12 +45,11 @@ from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.without_commands import page_without_commands
 from confman_tui.results.command import CommandResult, Part, saved_id_of_part
 from confman_tui.results.comparison.model import RunComparison, Side
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.results.run_kind import RunKind
 from confman_tui.settings.options.results import format_of_file
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+from confman_tui.storage.files.output_folder import os_error_text, replacing
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun

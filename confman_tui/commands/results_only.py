@@ -10,17 +10,18 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.tiers import TIERS, split_tier_prefix
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.run_pages import scenarios_page, series_page
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.command import CommandResult
-from confman_tui.results.formatting import one_line
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.settings import scenarios
 from confman_tui.storage.files.locust_stats import STATS_FILE_SUFFIX, read_stats
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text, reporting_errors
+from confman_tui.storage.files.output_folder import os_error_text, reporting_errors
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES, series_document
 from confman_tui.storage.files.summary import json_document
 from confman_tui.storage.runs.result_files import read_series, read_summary

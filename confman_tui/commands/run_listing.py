@@ -19,6 +19,8 @@ from confman_tui.ab.page import experiment_page
 from confman_tui.ab.result import ExperimentResult
 from confman_tui.commands.run_history import open_history_run
 from confman_tui.commands.run_table import RunCells, run_table_lines
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, counted, milliseconds, rate, seconds
 from confman_tui.hunt.page import hunt_page
 from confman_tui.hunt.result import HuntResult
@@ -31,7 +33,7 @@ from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.code_change import build_text
-from confman_tui.results.formatting import iso, one_line
+from confman_tui.results.formatting import iso
 from confman_tui.results.manifest import Manifest, manifest_document
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.number import duration, format_number
@@ -49,7 +51,6 @@ from confman_tui.settings.options.demo import timing_text
 from confman_tui.settings.setting import PROGRAM
 from confman_tui.storage.files.drill_files import with_election_records
 from confman_tui.storage.files.election_files import election_document, outage_document
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import series_document
 from confman_tui.storage.runs.loader import OpenedRun, open_run

@@ -15,8 +15,8 @@ from confman_tui.commands.run_listing import (
     suite_details_text,
 )
 from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import counted
-from confman_tui.results.formatting import one_line
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import ARGUMENT_USAGE, RUNS, RUNS_ACTIONS
 from confman_tui.settings.options import BY_NAME

@@ -10,7 +10,8 @@ from collections.abc import Sequence
 from hashlib import blake2b
 from pathlib import Path
 
-from confman_tui.storage.files.output_folder import ResultsError, fsync_file, os_error_text, replacing
+from confman_tui.core.errors import ResultsError
+from confman_tui.storage.files.output_folder import fsync_file, os_error_text, replacing
 
 
 def save_shared_report(path: Path, text: str, run_ids: Sequence[str]) -> Path | None:

@@ -11,8 +11,9 @@ from enum import Enum, auto
 from math import inf
 from typing import NamedTuple
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.caught_up import why_behind
-from confman_tui.cluster.states import ClusterView, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.faults.catch_up_evidence import IndexEvidence, ReadEvidence
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.operation import Kind, Operation

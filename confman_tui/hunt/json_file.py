@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 
 from confman_tui import __version__
+from confman_tui.core.errors import ResultsError
 from confman_tui.hunt.model import FORMAT_VERSION, Hunt
 from confman_tui.hunt.result import HuntResult
 from confman_tui.hunt.seen import SeenViolation
@@ -15,7 +16,6 @@ from confman_tui.hunt.words import answer_text
 from confman_tui.results.formatting import to_json
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.experiments import upgraded_hunt
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.wording.finding_text import finding_text

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from confman_tui.core.errors import Bottleneck
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.hunt import words
 from confman_tui.hunt.model import SKIPPED, Happening, HuntTrial, Violation
@@ -36,7 +37,6 @@ from confman_tui.presentation.page import (
     TestCase,
     Tone,
 )
-from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import reasons_of
 

@@ -16,10 +16,10 @@ import msgspec
 
 from confman_tui.clients.exchange import transport_for
 from confman_tui.clients.http_failures import classify
-from confman_tui.clients.poll_kind import ConnectionCheck
+from confman_tui.clients.poll_kind import ConnectionCheck, PollKind
 from confman_tui.clients.tls import why_files_unusable
 from confman_tui.cluster.polling import MAX_HANDSHAKE_ROUND_TRIPS, Poller
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.event_loop import cancel_and_wait, start_task
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.core.supervision import report_if_bug

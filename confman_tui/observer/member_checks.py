@@ -20,8 +20,9 @@ import msgspec
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.light_transport import LightTransport
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.responses import advice_on_empty_500
-from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, start_task

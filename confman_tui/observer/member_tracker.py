@@ -13,9 +13,10 @@ from typing import Final
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import RETRYABLE
 from confman_tui.clients.node_names import full_name
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.discovery import TIMEOUT_S, discoverable
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, ListedVoters, Poll, PollKind
+from confman_tui.cluster.states import OTHER_CLUSTER, ClusterView, ListedVoters, Poll
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, start_task

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import Poll
 
 
 class RoleOnlyPolls:

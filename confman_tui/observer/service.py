@@ -31,11 +31,12 @@ from functools import partial
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.exchange import transport_for
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.throttle import WhenThrottled
 from confman_tui.clients.tls import context_for
 from confman_tui.cluster.polling import Poller
 from confman_tui.cluster.polling_mode import PollingMode
-from confman_tui.cluster.states import ClusterView, Fact, FactKind, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, Fact, FactKind, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.inside import STDIN
 from confman_tui.core.child_process.pipes import MessagePipe

@@ -12,6 +12,7 @@ from typing import Literal
 
 import msgspec
 
+from confman_tui.core.text.cell_width import one_line as one_line
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Evidence as Evidence
@@ -22,7 +23,6 @@ from confman_tui.presentation.graphs.round_bars import RoundBars
 from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
 from confman_tui.presentation.tables.table import Table as Table
 from confman_tui.presentation.tables.table import Tone as Tone
-from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric
 from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic
 from confman_tui.results.number import Number, format_number

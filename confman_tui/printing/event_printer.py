@@ -22,9 +22,9 @@ from confman_tui.printing.health_lines import health_line, logged_health_changes
 from confman_tui.printing.line_printer import WarningsOnlyPrinter
 from confman_tui.printing.progress_bar import ProgressBar
 from confman_tui.printing.run_lines import short_ending_line
+from confman_tui.results.model import DrillResult
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import (
-    DrillResult,
     ElectionMeasured,
     Event,
     FactObserved,

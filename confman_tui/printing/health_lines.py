@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.health.findings.health_finding import Phrasing
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role, Severity
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem, Severity
+from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.session.events import (
     HealthChanged,

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.printing.brief_log import is_left_to_summary
 from confman_tui.printing.event_line import EventLine
-from confman_tui.results.formatting import one_line
 from confman_tui.session import events
 from confman_tui.session.events import Event, Level, Phase
 

@@ -17,7 +17,7 @@ from confman_tui.presentation.tables.drill_table import with_named_reasons
 from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS, finding_line
 from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, slower_failures_note
 from confman_tui.printing.event_line import EventLine, Topic
-from confman_tui.results.model import DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
@@ -27,7 +27,6 @@ from confman_tui.session.events import (
     CheckEnded,
     ConfirmationNeeded,
     DeferredRunDropped,
-    DrillResult,
     DrillRoundEnded,
     Event,
     GeneratorLimitReached,

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
 from confman_tui.cluster.states import FactKind
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.session.events import (

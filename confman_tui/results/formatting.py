@@ -8,8 +8,7 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.core.text.cell_width import one_line as one_line
-from confman_tui.core.text.cell_width import wrapped
+from confman_tui.core.text.cell_width import one_line, wrapped
 
 
 def iso(at: float, timespec: str = "milliseconds", utc_offset_at: float | None = None) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from confman_tui.cluster.health.model import HealthFinding, Problem
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
 from confman_tui.core.text.numbers import counted_without_zeros, name_list, plural_s, seconds
 from confman_tui.results.timeline.watch_summary import WatchSummary
 

@@ -18,8 +18,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.model import DrillResult as DrillResult
-from confman_tui.results.model import DrillRound, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
+from confman_tui.results.model import DrillResult, DrillRound, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterRestarted as ClusterRestarted
 from confman_tui.results.timeline.cluster_events import DowntimeDiagnosed as DowntimeDiagnosed
 from confman_tui.results.timeline.cluster_events import ElectionAdvanced as ElectionAdvanced

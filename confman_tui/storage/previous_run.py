@@ -9,6 +9,8 @@ from pathlib import Path
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import are_comparable, compare_results
@@ -25,10 +27,9 @@ from confman_tui.results.related_runs import RelatedRuns
 from confman_tui.results.statistics.noise import difference
 from confman_tui.results.statistics.repeats import repeated, repetitions_of, values_of
 from confman_tui.settings import Settings
-from confman_tui.storage.files.output_folder import ResultsError, path_of
+from confman_tui.storage.files.output_folder import path_of
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.result_files import read_summary
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 from confman_tui.storage.runs.run_store import RunStore, related_runs_in
 
 _COMPARED_METRICS: tuple[Measure, ...] = ("rps", "p50_us", "p99_us")

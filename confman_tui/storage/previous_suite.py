@@ -7,13 +7,13 @@ import contextlib
 from collections.abc import Collection, Iterable
 from pathlib import Path
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.results.comparison.comparability import began_with_same_keys, same_settings
 from confman_tui.results.comparison.disturbances import ran_as_planned
 from confman_tui.results.comparison.failed_baselines import why_failed
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.suites import Suite, suites_among
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.previous_run import compared_with, manifest_of, usable_result
 from confman_tui.storage.runs.run_store import RunStore
 

@@ -19,6 +19,7 @@ from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.tiers import REGISTER_NAMESPACE
 from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import Finding, FindingStatus
@@ -28,7 +29,6 @@ from confman_tui.results.reasons.own_findings import series_findings
 from confman_tui.results.reasons.statements import NotCheckedAgain, NothingToCheck, RunDidNotPass
 from confman_tui.results.verdict import reasons_of, verdict_of, verdict_of_reasons
 from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.wording.finding_text import finding_text
 

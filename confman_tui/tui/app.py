@@ -28,12 +28,12 @@ from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
 from confman_tui.printing import run_lines
+from confman_tui.results.model import DrillResult
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
-    DrillResult,
     Event,
     LateWritesFound,
     Level,

@@ -10,7 +10,7 @@ from itertools import cycle
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import RefusalError, UnreachableError
-from confman_tui.cluster.states import PollKind
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, start_task

@@ -233,7 +233,8 @@ def run_plan(kind: str, seconds: int) -> Any:
 
 def watch_of(cluster: Any) -> Callable[[float, bool], None]:
     """What the session does with the monitor within a second (False) and at its end (True)."""
-    from confman_tui.cluster.states import Poll, PollKind
+    from confman_tui.clients.poll_kind import PollKind
+    from confman_tui.cluster.states import Poll
     from confman_tui.measurement.saturation import GeneratorSample
 
     def each_second(at: float, whole: bool) -> None:

@@ -39,7 +39,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.settings.scenarios import CATALOGUE
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME, RunFolder
+from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.time_series.store import History

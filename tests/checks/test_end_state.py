@@ -5,13 +5,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
-from confman_tui.cluster.health.model import (
-    ClusterHealth,
-    MemberEvidence,
-    MemberHealth,
-    Problem,
-    Role,
-)
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.storage.files.quoted_finding import QuotedFinding
 from confman_tui.wording.finding_text import finding_text, statement_text

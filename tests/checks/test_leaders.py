@@ -6,7 +6,8 @@ import pytest
 
 from confman_tui.checks.leaders import check_leaders
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.errors import Reason
 from confman_tui.elections.tracking.claims import LeaderClaims
 from confman_tui.history.write_outcome import WriteOutcome

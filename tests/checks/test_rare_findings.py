@@ -15,13 +15,15 @@ from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.checks.watches import check_watches
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.health.findings.health_finding import Severity
 from confman_tui.cluster.health.findings.of_cluster import AlarmRaised, NoWorkingLeader
 from confman_tui.cluster.health.findings.of_members import MemberRefusesPolls
 from confman_tui.cluster.health.findings.of_unobserved import NoVoterObserved, ServingNotChecked
-from confman_tui.cluster.health.model import ClusterHealth, Severity
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL, client_count_marker

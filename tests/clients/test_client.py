@@ -16,7 +16,7 @@ from confman_tui.clients.errors import (
     UnknownSystemError,
     UnreachableError,
 )
-from confman_tui.cluster.states import PollKind
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.keys import ADMIN, READER

@@ -20,7 +20,7 @@ from confman_tui.clients.errors import (
     UnreachableError,
 )
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.cluster.states import PollKind
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome

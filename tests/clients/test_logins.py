@@ -8,8 +8,9 @@ import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.policy import LOGIN_PATIENCE_S
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.polling import Poller
-from confman_tui.cluster.states import NodeState, PollKind
+from confman_tui.cluster.states import NodeState
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.systems import ETCD
 from confman_tui.systems.interface import Access, Account

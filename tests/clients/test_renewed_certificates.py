@@ -9,9 +9,9 @@ import httpx
 import pytest
 
 from confman_tui.clients.light_transport import LightTransport
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import TlsOptions, http2_context, make_context, why_files_unusable
 from confman_tui.cluster.polling import Poller
-from confman_tui.cluster.states import PollKind
 from confman_tui.observer.connection_checks import ConnectionChecker
 from confman_tui.systems.interface import HTTP
 from tests.support.odd_servers import http

@@ -9,8 +9,8 @@ import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions, context_for, make_context, needs_tls
-from confman_tui.cluster.states import PollKind
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.keys import ADMIN

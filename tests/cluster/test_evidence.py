@@ -5,9 +5,10 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk

@@ -1,9 +1,10 @@
 """One cause is said once, with the members that have it."""
 
 from confman_tui.cluster.health.causes import findings_by_cause
+from confman_tui.cluster.health.findings.health_finding import Severity
 from confman_tui.cluster.health.findings.of_cluster import ReadsFail
 from confman_tui.cluster.health.findings.of_members import MemberDown, MemberStalled, SlowFsync
-from confman_tui.cluster.health.model import ClusterHealth, Severity
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.printing.status import status_text
 
 TOKEN = "Give a token."

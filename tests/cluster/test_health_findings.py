@@ -8,9 +8,9 @@ import pytest
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.findings import of_cluster, of_members, of_setup, of_unobserved
-from confman_tui.cluster.health.findings.health_finding import Phrasing
+from confman_tui.cluster.health.findings.health_finding import Phrasing, Problem, Severity
 from confman_tui.cluster.health.injected import with_injected_causes
-from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState

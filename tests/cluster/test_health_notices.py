@@ -5,10 +5,12 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
-from confman_tui.cluster.health.model import Problem, Role
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import Role
 from confman_tui.cluster.health.reports import CommitCounter
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import MemberCheck, Poll
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Vitals
 from tests.support.health import URLS, poll_of, view_of

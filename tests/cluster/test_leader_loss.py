@@ -4,9 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.cluster.leader_loss import as_shown
-from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.printing.event_text import log_line_of
 from confman_tui.session.events import FactObserved

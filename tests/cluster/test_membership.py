@@ -5,13 +5,14 @@ from itertools import count
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.caught_up import LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.discovery import discoverable
 from confman_tui.cluster.member_changes import limitations, membership_changes
-from confman_tui.cluster.membership import Membership, RaftMember
-from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
-from confman_tui.systems.members import MemberList
+from confman_tui.systems.members import MemberList, RaftMember
 
 QUORUMS = [(2, 2), (3, 2), (4, 3), (5, 3)]
 CLOCK = count(1)

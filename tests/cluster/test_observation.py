@@ -7,9 +7,10 @@ import pytest
 from hypothesis import Phase, example, given, settings
 from hypothesis import strategies as st
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.observation import Observation
 from confman_tui.cluster.polling_mode import MonitoringIntervals
-from confman_tui.cluster.states import FactKind, PollKind
+from confman_tui.cluster.states import FactKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.errors import Bottleneck

@@ -2,9 +2,10 @@
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.membership import Membership, RaftMember
-from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import MemberCheck, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk, why_never_safe
@@ -14,7 +15,7 @@ from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import parse
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.members import MemberCount, MemberList
+from confman_tui.systems.members import MemberCount, MemberList, RaftMember
 from confman_tui.systems.vitals import HealthLimits
 from tests.support.health import URLS
 

@@ -13,8 +13,9 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from confman_tui.clients.discovery.detection import find_system
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.polling import Poller, _NodePoller
-from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import FactKind, NodeState, Poll
 from confman_tui.core.clock import now
 from confman_tui.core.supervision import take_unexpected
 from confman_tui.systems import SYSTEMS

@@ -4,11 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.health.model import Health, Problem, Role
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import Health, Role
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.polling_mode import PollingMode
-from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.systems.vitals import HealthLimits
 from tests.support.acknowledging import acknowledge

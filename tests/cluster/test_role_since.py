@@ -4,8 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.leader_loss import as_shown
-from confman_tui.cluster.states import NodeState, NodeView, PollKind
+from confman_tui.cluster.states import NodeState, NodeView
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES, A, B, C, answer, failure
 

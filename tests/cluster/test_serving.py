@@ -2,8 +2,9 @@
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.health.tracker import HealthTracker
-from confman_tui.cluster.states import MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import MemberCheck, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.presentation.tables.health_tables import health_headline
 from confman_tui.systems import CONFMAN

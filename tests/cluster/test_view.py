@@ -4,8 +4,9 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.redirects import target_of
-from confman_tui.cluster.states import FactKind, NodeState, PollKind
+from confman_tui.cluster.states import FactKind, NodeState
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES, A, B, C, answer, failure, rows_of
 

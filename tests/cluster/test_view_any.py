@@ -4,7 +4,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.states import REFUSAL_STATES, FactKind, NodeState, Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import REFUSAL_STATES, FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES
 

@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.polling_mode import (
     FAST_PROBE_INTERVAL_S,
     PROBE_IDLE_S,
@@ -15,7 +16,7 @@ from confman_tui.cluster.polling_mode import (
     all_follow_leader,
     late_write_s,
 )
-from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll
 
 A, B, C = NODES = ("http://a:1", "http://b:1", "http://c:1")
 

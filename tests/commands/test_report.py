@@ -11,12 +11,11 @@ import pytest
 from confman_tui.cli import main
 from confman_tui.commands.report import run_report
 from confman_tui.commands.report_files import STEP_SUMMARY_VARIABLE, write_command_reports
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.storage.files.output_folder import ResultsError
 from tests.support import compared_runs
 from tests.support.compared_runs import keep_drill, rounds_of
 from tests.support.report_runs import keep

@@ -8,9 +8,8 @@ import sys
 import pytest
 
 from confman_tui.commands.results_only import load, results_only
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.history.write_verdict import Verification
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.summary import save_result
 from tests.support import result_samples
 

@@ -1,7 +1,7 @@
 import pytest
 
+from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.storage.runs.manifest_file import FILE_NAME
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
 
 @pytest.fixture

@@ -9,7 +9,8 @@ from confman_tui.ab.answer import AnswerKind
 from confman_tui.ab.words import _SHORT_ANSWERS
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS
 from confman_tui.cluster.downtime.write_window import DowntimeKind
-from confman_tui.cluster.health.model import Health, Problem, Role, Severity
+from confman_tui.cluster.health.findings.health_finding import Problem, Severity
+from confman_tui.cluster.health.model import Health, Role
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import Bottleneck, Reason

@@ -8,8 +8,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import ElectionCause
 from confman_tui.elections.tracking.cause import (

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import PollKind
 from tests.support.replayed_watch import asleep, cut_off, watch_of
 from tests.support.timelines import NODES, A, B, C, answer
 

@@ -2,8 +2,9 @@
 
 import pytest
 
+from confman_tui.cluster.health.findings.health_finding import Problem
 from confman_tui.cluster.health.injected import with_injected_causes
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.quoted_finding import QuotedFinding

@@ -4,9 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import NodeState, NodeView, Poll, PollKind
+from confman_tui.cluster.states import NodeState, NodeView, Poll
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import faults_finding

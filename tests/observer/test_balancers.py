@@ -5,8 +5,9 @@ from itertools import cycle
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.observer.member_tracker import BalancerDetector
 from confman_tui.systems.members import MemberCount, MemberList
 from tests.support.replayed_watch import watch_of

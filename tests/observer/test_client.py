@@ -16,8 +16,9 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.polling_mode import MonitoringIntervals
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.child_process.pipes import encode_message
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import now

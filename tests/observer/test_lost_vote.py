@@ -1,10 +1,12 @@
 """A Consul server without a vote is a learner, unless it was seen to have one."""
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.cluster.membership import Membership, RaftMember
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import Poll
 from confman_tui.observer.member_tracker import MemberTracker
 from confman_tui.systems.interface import Access
+from confman_tui.systems.members import RaftMember
 
 
 async def test_only_a_former_voter_is_not_ready():

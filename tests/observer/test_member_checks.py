@@ -6,7 +6,8 @@ from dataclasses import replace
 import httpx
 import pytest
 
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.observer.member_checks import MemberChecker
 from confman_tui.systems.builtin import consul_health, etcd_health
 from tests.support.health import URLS, view_of

@@ -1,6 +1,7 @@
 """Who leads in a store whose nodes tell only their role."""
 
-from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.observer.role_only import RoleOnlyPolls
 

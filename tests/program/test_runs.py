@@ -17,7 +17,6 @@ from confman_tui.measurement.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded
 from confman_tui.settings import resolve
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import kept

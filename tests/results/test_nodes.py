@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.presentation.tables.result_notes import read_distribution_notes
 from confman_tui.presentation.tables.run_tables import member_requests_table
 from confman_tui.settings.scenarios import ReadRouting
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import save_result

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.measurement.outcome import UncorrectedLatencies
 from confman_tui.results.model import RateChange
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.result_files import read_summary

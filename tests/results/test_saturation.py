@@ -7,11 +7,10 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.commands.results_only import results_only
-from confman_tui.core.errors import Bottleneck
+from confman_tui.core.errors import Bottleneck, ResultsError
 from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.files.timeline_csv import TimelineWriter

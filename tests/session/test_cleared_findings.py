@@ -3,7 +3,7 @@
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.session.monitors.health_monitor import HealthMonitor

@@ -7,7 +7,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from confman_tui.cluster.health.model import Health, Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import Health
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.observer import connection_checks
 from confman_tui.session.events import HealthChanged

@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.health.model import Health, Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import Health
 from confman_tui.commands.report_files import MARKDOWN, report_text
 from confman_tui.session.events import HealthChanged, ScenarioStarted
 from confman_tui.storage.runs.run_store import LATEST, RunStore

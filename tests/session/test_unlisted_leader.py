@@ -6,9 +6,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.presentation.tables.health_tables import health_headline
 from confman_tui.session.cluster_access.one_cluster import require_matching_ids

@@ -11,8 +11,8 @@ from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any
 
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_members import MemberDown
-from confman_tui.cluster.health.model import HealthFinding
 from tests.support.model_values import field_names
 
 _type_hints = cache(typing.get_type_hints)

@@ -3,8 +3,10 @@
 import json
 from dataclasses import replace
 
-from confman_tui.cluster.membership import Membership, RaftMember
-from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll
+from confman_tui.systems.members import RaftMember
 from confman_tui.systems.vitals import Vitals
 from tests.support.program import run
 

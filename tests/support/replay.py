@@ -10,9 +10,10 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.clients.addresses import normalise
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import Fact, Poll, PollKind
+from confman_tui.cluster.states import Fact, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.meter import ElectionMeter

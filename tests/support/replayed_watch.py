@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass, field, replace
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.polling_mode import MonitoringIntervals
-from confman_tui.cluster.states import Fact, Poll, PollKind
+from confman_tui.cluster.states import Fact, Poll
 from confman_tui.core.secret import NO_SECRET
 from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from confman_tui.elections.election import Election

@@ -18,12 +18,11 @@ from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.outcome import NodeOutcome, RunOutcome
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorSample
-from confman_tui.results.model import DrillRound, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, ScenarioResult
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
     CpuUseSampled,
-    DrillResult,
     DrillRoundEnded,
     ElectionMeasured,
     Event,

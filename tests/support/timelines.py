@@ -11,8 +11,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.polling import _failed_poll, _poll_from_status
-from confman_tui.cluster.states import Fact, Poll, PollKind
+from confman_tui.cluster.states import Fact, Poll
 from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import StatusError

@@ -13,9 +13,9 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.results.command import CommandResult
+from confman_tui.results.model import DrillResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.session.events import (
-    DrillResult,
     FactObserved,
     FaultCaused,
     LateWritesFound,

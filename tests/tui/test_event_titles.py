@@ -6,8 +6,9 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.cluster.health.findings.health_finding import Severity
 from confman_tui.cluster.health.findings.of_members import SlowFsync
-from confman_tui.cluster.health.model import ClusterHealth, Severity
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session import events

@@ -15,7 +15,8 @@ from enum import StrEnum
 
 import msgspec
 
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.silence import DEFAULT_POLL_S
 from confman_tui.history.operation import Operation

@@ -19,6 +19,7 @@ from itertools import combinations
 from typing import Final
 
 from confman_tui.cluster.health.findings import of_members
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.findings.of_cluster import (
     NewConnectionsFail,
     NothingApplied,
@@ -27,15 +28,7 @@ from confman_tui.cluster.health.findings.of_cluster import (
     TooManyVotersDown,
 )
 from confman_tui.cluster.health.findings.of_unobserved import NoVoterObserved
-from confman_tui.cluster.health.model import (
-    ClusterHealth,
-    HealthFinding,
-    MemberHealth,
-    Problem,
-    Role,
-    Severity,
-    as_sentence,
-)
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, as_sentence
 from confman_tui.core.quorum import quorum_of
 
 _MAX_VOTERS_FOR_EXACT_SEARCH: Final = 9

@@ -13,21 +13,16 @@ from typing import Final
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import full_name
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_members import NotReadyBehindBalancer
 from confman_tui.cluster.health.findings.of_unobserved import EndpointIsBalancer
 from confman_tui.cluster.health.log_progress import LeadersLog, Progress
-from confman_tui.cluster.health.model import (
-    HEALTH_SIGNALS,
-    HealthFinding,
-    MemberEvidence,
-    MemberHealth,
-    Role,
-    as_sentence,
-)
+from confman_tui.cluster.health.model import HEALTH_SIGNALS, MemberEvidence, MemberHealth, Role, as_sentence
 from confman_tui.cluster.health.reports import EndpointReports
-from confman_tui.cluster.membership import Membership, RaftMember
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
+from confman_tui.systems.members import RaftMember
 
 RECENT_S: Final = 5.0
 """A member's health becomes unknown if the load balancer has routed no request to it for this long."""

@@ -10,7 +10,8 @@ from __future__ import annotations
 import re
 from math import inf
 
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
 from confman_tui.cluster.node_logs import LoggedError
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S

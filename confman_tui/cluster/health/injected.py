@@ -7,7 +7,8 @@ from dataclasses import replace
 
 from msgspec import structs
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
+from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.settings.faults.kinds import FaultKind
 

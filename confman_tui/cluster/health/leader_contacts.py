@@ -10,9 +10,10 @@ from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Final
 
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_members import UnmatchedFollowerOutOfReach
 from confman_tui.cluster.health.findings.of_unobserved import ContactsNotChecked
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Role
+from confman_tui.cluster.health.model import MemberHealth, Role
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.states import ClusterView, NodeView
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S

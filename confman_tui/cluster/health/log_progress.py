@@ -18,8 +18,9 @@ from enum import Enum, auto
 from math import inf
 from typing import Final, NamedTuple
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.health.commit_counter import CommitCounter
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S, FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 
 STALLED_S: Final = 4.0

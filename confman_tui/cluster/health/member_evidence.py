@@ -16,10 +16,10 @@ from confman_tui.cluster.health.behind_balancers import BalancedMembers, health_
 from confman_tui.cluster.health.log_progress import LeadersLog, Progress
 from confman_tui.cluster.health.model import HEALTH_SIGNALS, MemberEvidence, MemberHealth, Role
 from confman_tui.cluster.health.reports import EndpointReports
-from confman_tui.cluster.membership import RaftMember
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, STATE_TEXT, ClusterView, NodeState, NodeView
 from confman_tui.core.silence import MAX_EVIDENCE_AGE_S
 from confman_tui.systems.interface import line
+from confman_tui.systems.members import RaftMember
 from confman_tui.systems.vitals import Alarm
 
 _ROLE_BY_STATE: Final = {

@@ -11,9 +11,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
-from confman_tui.cluster.health.findings.health_finding import HealthFinding as HealthFinding
-from confman_tui.cluster.health.findings.health_finding import Problem as Problem
-from confman_tui.cluster.health.findings.health_finding import Severity as Severity
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 
 HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agrees")

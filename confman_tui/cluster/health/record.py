@@ -10,8 +10,9 @@ from __future__ import annotations
 from copy import copy
 from dataclasses import dataclass, replace
 
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
 from confman_tui.cluster.health.findings.of_members import MemberStalled
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,11 +11,11 @@ from math import inf
 import msgspec
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
-from confman_tui.clients.poll_kind import ConnectionCheck
+from confman_tui.clients.poll_kind import ConnectionCheck, PollKind
 from confman_tui.cluster.health.commit_counter import CommitCounter
 from confman_tui.cluster.health.log_progress import LogProgress
 from confman_tui.cluster.health.waiting_writes import WaitingWrites
-from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
+from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.vitals import Vitals
 

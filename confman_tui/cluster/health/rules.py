@@ -8,8 +8,9 @@ from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.health import MIN_FSYNCS
 from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.health.findings import of_members, of_setup, of_unobserved
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Severity
 from confman_tui.cluster.health.findings.of_cluster import AlarmRaised
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Severity
+from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView
 from confman_tui.systems.interface import line

@@ -29,13 +29,14 @@ from confman_tui.cluster.health.agreement import Conflicts, ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding
 from confman_tui.cluster.health.cluster_progress import ClusterProgress
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds, OnlyErrorResponses
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
 from confman_tui.cluster.health.log_progress import LeadersLog
 from confman_tui.cluster.health.member_evidence import MemberAssessor
 from confman_tui.cluster.health.member_names import display_names
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Role, as_sentence
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, as_sentence
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_unobserved import LeaderAddressNotGiven, NoListedNodeLeads
-from confman_tui.cluster.health.model import MIN_ENDPOINTS_OF_A_CLUSTER, HealthFinding
+from confman_tui.cluster.health.model import MIN_ENDPOINTS_OF_A_CLUSTER
 from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.systems.interface import line
 

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_cluster import LeaderlessEndpoints
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Role
+from confman_tui.cluster.health.model import MemberHealth, Role
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import MAX_EVIDENCE_AGE_S

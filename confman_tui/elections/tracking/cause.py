@@ -18,7 +18,8 @@ from itertools import pairwise
 
 import msgspec
 
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import ElectionCause

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.silence import MAX_POLL_GAP_S
 
 _MAX_CLAIMS = 10_000

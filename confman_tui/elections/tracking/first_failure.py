@@ -13,8 +13,9 @@ from __future__ import annotations
 
 from math import inf
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import ElectionCause
 from confman_tui.elections.tracking.cause import (

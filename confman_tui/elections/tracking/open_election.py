@@ -8,10 +8,11 @@ from math import inf
 
 import msgspec
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.silence import LONG_SILENCE_S, MIN_DOWNTIME_S
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.tracking.cause import (

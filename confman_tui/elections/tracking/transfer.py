@@ -21,8 +21,9 @@ from math import inf
 
 import msgspec
 
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.cause import ElectionEvidence

@@ -9,7 +9,14 @@ import msgspec
 from msgspec.structs import replace
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
+from confman_tui.core.errors import (
+    EXIT_INCONCLUSIVE,
+    EXIT_INTERRUPTED,
+    EXIT_SAVE_FAILED,
+    ExitReason,
+    Reason,
+    ResultsError,
+)
 from confman_tui.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.hunt.result import HuntResult
 from confman_tui.hunt.search.plan import HuntPlan
@@ -28,7 +35,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.settings.repeat_command import own_commands, repeat_command
 from confman_tui.settings.repeat_needs import needs_of_command
-from confman_tui.storage.files.output_folder import ResultsError, check_writable
+from confman_tui.storage.files.output_folder import check_writable
 from confman_tui.wording.of_runs import busy_machine_warning
 
 MAX_ERRORS_IN_A_ROW = 3

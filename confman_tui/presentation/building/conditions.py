@@ -12,9 +12,9 @@ from urllib.parse import urlsplit
 
 from confman_tui.clients.node_names import node_display_name
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.tables.table import NameValueRow, Table
-from confman_tui.results.formatting import one_line
 from confman_tui.results.monitoring_text import monitoring_requests_text, polling_text
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.runs.run_data import RunData

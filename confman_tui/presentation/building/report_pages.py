@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import msgspec
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.building.conditions import caveats_of
 from confman_tui.presentation.building.saved import command_of, file_problems_of, saved_page, suite_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.runs.run_data import RunData

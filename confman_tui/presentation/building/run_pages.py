@@ -12,6 +12,7 @@ from typing import Any, TypedDict
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_INTERRUPTED, Bottleneck, Reason
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import name_list, plural_s
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.core.tiers import DEFAULT_TIER
@@ -49,7 +50,6 @@ from confman_tui.presentation.tables.results_table import breakdown_table, measu
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.pacing import THINK_TIME
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text, think_time_text

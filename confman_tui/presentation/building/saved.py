@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.member_names import display_names
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import clock_time
 from confman_tui.core.tiers import DEFAULT_TIER
 from confman_tui.elections.election import Election
@@ -32,7 +33,6 @@ from confman_tui.presentation.tables.election_text import start_time_text
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text

@@ -12,13 +12,13 @@ from operator import itemgetter
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.states import STATE_TEXT, ClusterView, NodeState, NodeView
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.presentation.graphs.gap_reasons import GapReason, Slot, gap_reasons, unpolled_periods
 from confman_tui.presentation.graphs.graph import Lane, Line, Mark, Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import one_line
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.incident_text import Incident, outage_text

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.measurement.sample import merged_latencies
 from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.presentation.graphs.of_latency import compared_percentiles_graph, histogram_graph, percentile_graph
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
 from confman_tui.results.comparison.model import MetricComparison, RunComparison, Side, SignificanceTest
 from confman_tui.results.comparison.text import DISPLAY_DIVISORS, DISPLAY_UNITS, format_value
-from confman_tui.results.formatting import one_line
 from confman_tui.results.latencies import Latencies
 from confman_tui.settings.scenarios import DRILL_NAME
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import clock_time, counted, name_list
 from confman_tui.results.comparison.answer import changed_timings_text
 from confman_tui.results.comparison.code_change import IN_CODE_TEXT
@@ -25,7 +26,6 @@ from confman_tui.results.comparison.model import (
     Side,
 )
 from confman_tui.results.comparison.notes import POINTER_TO_AB, cold_band_text
-from confman_tui.results.formatting import one_line
 
 MAX_BRIEF_NOTES = 3
 _MAX_NAMED_ROWS = 3

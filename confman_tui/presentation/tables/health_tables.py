@@ -10,16 +10,8 @@ from collections.abc import Callable
 
 from confman_tui.clients.node_names import node_display_name
 from confman_tui.cluster.health.causes import findings_by_cause
-from confman_tui.cluster.health.model import (
-    HEALTH_SIGNALS,
-    ClusterHealth,
-    Health,
-    HealthFinding,
-    MemberHealth,
-    Problem,
-    Role,
-    Severity,
-)
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, Health, MemberHealth, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import (

@@ -8,12 +8,12 @@ from functools import partial
 import msgspec
 
 from confman_tui.clients.shown_names import NodeNames
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import count, exact_per_cent, milliseconds, rate, three_digits
 from confman_tui.measurement.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.node_work import node_timings_note
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import one_line
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import median_of, repetitions_of

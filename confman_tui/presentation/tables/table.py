@@ -7,10 +7,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain, compress, repeat
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.presentation.tables.column_layout import ColumnLayout
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, StyledLine, Terminal
 from confman_tui.presentation.tables.terminal import Tone as Tone
-from confman_tui.results.formatting import one_line, wrap_for_terminal
+from confman_tui.results.formatting import wrap_for_terminal
 
 NameValueRow = tuple[str, object] | tuple[str, object, Tone]
 """A row of a two-column table: (name, value) or (name, value, colour tone)."""

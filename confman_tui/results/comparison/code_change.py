@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.comparison.model import RunComparison
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Build, Manifest
 
 IN_CODE_TEXT = ("build", "commit")

@@ -11,9 +11,9 @@ from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from functools import partial
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.comparison.code_change import build_name
 from confman_tui.results.comparison.model import Side
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, ScenarioResult
 from confman_tui.results.monitoring_text import polling_text

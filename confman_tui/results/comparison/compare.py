@@ -15,6 +15,7 @@ from itertools import chain
 import msgspec
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.comparison.comparability import (
     began_with_same_keys,
     cluster_differences,
@@ -49,7 +50,6 @@ from confman_tui.results.comparison.pooling import PooledSamples, SavedRun, pool
 from confman_tui.results.comparison.samples import compare_samples, independent_samples
 from confman_tui.results.comparison.warm_sides import are_known_warm
 from confman_tui.results.comparison.withheld import without_unproven_verdicts
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind

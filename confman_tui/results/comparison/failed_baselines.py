@@ -12,8 +12,8 @@ from confman_tui.core.errors import (
     EXIT_THRESHOLD,
     Reason,
 )
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.comparison.model import ComparisonNote, NoteRank, RunComparison
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, ManifestMetrics
 from confman_tui.results.verdict import State
 

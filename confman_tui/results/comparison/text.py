@@ -15,6 +15,7 @@ from itertools import chain
 from math import inf, log
 from typing import NamedTuple
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import plural_s, three_digits
 from confman_tui.results.comparison.conditions import LARGE_FACTOR
 from confman_tui.results.comparison.model import (
@@ -29,7 +30,6 @@ from confman_tui.results.comparison.model import (
     Side,
 )
 from confman_tui.results.comparison.withheld import failing_side
-from confman_tui.results.formatting import one_line
 
 DISPLAY_UNITS = {
     ComparisonUnit.PER_SECOND: "req/s",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from confman_tui.results.formatting import one_line
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 
 THRESHOLD_GLYPHS = {

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 import msgspec
 
 from confman_tui.cluster.downtime.write_window import WriteWindow
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
 

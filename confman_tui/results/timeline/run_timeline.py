@@ -24,8 +24,9 @@ from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.health.findings.health_finding import Problem, Severity
 from confman_tui.cluster.health.member_names import display_names
-from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.elections.diagnosis.causes import of_fault

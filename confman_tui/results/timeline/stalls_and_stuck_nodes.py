@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from confman_tui.cluster.health.findings.health_finding import Phrasing
-from confman_tui.cluster.health.model import ClusterHealth, Problem
+from confman_tui.cluster.health.findings.health_finding import Phrasing, Problem
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.results.disruptions import StuckNode
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.run_timeline import RunTimeline

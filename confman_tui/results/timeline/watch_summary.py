@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from copy import copy
 from typing import NamedTuple
 
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
 from confman_tui.cluster.health.record import HealthRecord, SeenFinding
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, NodeState

@@ -13,11 +13,12 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
 from confman_tui.cluster.health.rules import check_certificates
 from confman_tui.cluster.member_changes import limitations
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
-from confman_tui.cluster.states import ClusterView, NodeState, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, NodeState, Poll
 from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError

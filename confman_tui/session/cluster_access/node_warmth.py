@@ -13,13 +13,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from confman_tui.core.clock import Clock
+from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.observer.scraper import CommitCounts
 from confman_tui.results.comparison.new_nodes import KINDS_WITH_LOAD, NEW_FOR_S, load_s
 from confman_tui.results.comparison.warm_sides import WARM_AFTER_COMMITS
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import without_copies
 from confman_tui.results.warmth import Warmth
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 from confman_tui.storage.runs.run_store import related_runs_in
 
 

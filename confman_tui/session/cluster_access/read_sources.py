@@ -5,9 +5,9 @@ from __future__ import annotations
 import msgspec
 
 from confman_tui.checks.durability.replicas import ReplicaReader
-from confman_tui.cluster.membership import RaftMember
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.write_verdict import UnreadNode
+from confman_tui.systems.members import RaftMember
 
 
 class ReadBackSources(msgspec.Struct, frozen=True):

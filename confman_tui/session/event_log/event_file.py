@@ -15,6 +15,7 @@ from typing import BinaryIO
 import msgspec
 
 from confman_tui import __version__
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.machine.held_file import HeldFile
 from confman_tui.core.secret import hide_in_output
 from confman_tui.core.supervision import start_thread
@@ -22,7 +23,7 @@ from confman_tui.core.text.command_lines import json_without_commands
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
 from confman_tui.storage.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.files.output_folder import os_error_text
 
 FLUSH_INTERVAL_S = 1.0
 FLUSHES_PER_GZIP_MEMBER = 60

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from confman_tui.cluster.node_logs import most_important
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import (
@@ -22,7 +23,6 @@ from confman_tui.session.events import (
     UnsavedLinesRead,
 )
 from confman_tui.storage.files.event_lines import dropped_events_text
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_folder import RunFolder
 
 RECORD_AFTER_END_S = 5.0

@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.errors import ResultsError
 from confman_tui.results.model import DrillResult
 from confman_tui.results.timeline.observed_events import WindowClosed, WindowRevised
 from confman_tui.session.commands import RefusingSession
@@ -25,7 +26,6 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.storage.files.event_lines import EventLineError, RawEventLine
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.from_events.completion import Completion
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)

@@ -7,12 +7,12 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import id_for
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics
 from confman_tui.results.run_kind import RunKind
 from confman_tui.settings import Settings
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.process_info import collect_environment
 from confman_tui.storage.runs.run_folder import RunFolder

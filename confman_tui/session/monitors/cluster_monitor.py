@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
@@ -35,7 +36,7 @@ from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.state_text import cluster_state_text
-from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved, own_stalls_among
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.start import StartChild, start

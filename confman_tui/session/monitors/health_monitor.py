@@ -7,8 +7,9 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from confman_tui.cluster.health.differing_data import DifferingData
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
 from confman_tui.cluster.health.injected import with_injected_causes
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.record import shows_end_of
 from confman_tui.cluster.health.repeated_errors import RepeatedErrors
 from confman_tui.cluster.health.tracker import HealthTracker

@@ -25,6 +25,7 @@ from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.unobserved import own_stalls_among
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.tiers import PROBE_NAMESPACE
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
@@ -53,7 +54,7 @@ from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.storage.files.history_file import save_history, truncation_finding
-from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
+from confman_tui.storage.files.output_folder import reporting_errors
 
 _TERM_WAIT_S = 2.0
 """How long to wait, after a time without polls, for the term that tells whether that time hid an election."""

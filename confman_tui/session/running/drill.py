@@ -29,9 +29,9 @@ from confman_tui.faults.own_processes.drill_permit import DrillPermit
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
-from confman_tui.results.model import DrillRound, ScenarioResult
+from confman_tui.results.model import DrillResult, DrillRound, ScenarioResult
 from confman_tui.session.cluster_access.existing_data import refuse_writes
-from confman_tui.session.events import DrillResult, DrillRoundEnded, DrillRoundWaits, Level, Phase, ScenarioEnded
+from confman_tui.session.events import DrillRoundEnded, DrillRoundWaits, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down

@@ -22,7 +22,7 @@ from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.findings import findings_of
-from confman_tui.results.model import DrillRound
+from confman_tui.results.model import DrillResult, DrillRound
 from confman_tui.results.reasons.statements import (
     DowntimeNearLimit,
     DowntimeNotChecked,
@@ -34,7 +34,6 @@ from confman_tui.results.reasons.statements import (
     RoundsWithoutWrites,
 )
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
-from confman_tui.session.events import DrillResult
 from confman_tui.settings.faults.kinds import FaultKind
 
 MIN_WRITES_PER_S = 5.0

@@ -11,7 +11,6 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.membership import RaftMember
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
@@ -23,6 +22,7 @@ from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.workload import OperationKind
+from confman_tui.systems.members import RaftMember
 
 
 async def verify_run(

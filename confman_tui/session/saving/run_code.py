@@ -11,11 +11,11 @@ from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Any
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.event_loop import start_task
 from confman_tui.core.machine.processes import still_runs
 from confman_tui.observer.reader_messages import NodeBuild
 from confman_tui.results.manifest import Build
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.git import Git, is_in_repository
 from confman_tui.storage.runs.run_folder import RunFolder
 

@@ -9,13 +9,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
-from confman_tui.storage.files.output_folder import ResultsError, path_of, publish, scratch_folder
+from confman_tui.storage.files.output_folder import path_of, publish, scratch_folder
 from confman_tui.storage.files.published import publishing
 from confman_tui.storage.files.summary import result_paths
 from confman_tui.storage.files.timeline_csv import TimelineWriter

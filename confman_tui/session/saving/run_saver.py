@@ -14,11 +14,13 @@ from typing import Any, Protocol
 import msgspec
 
 from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.paths import id_for
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.history.finding import Finding
 from confman_tui.measurement.plan import RunPlan
+from confman_tui.results.formatting import to_json
 from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics, MonitoringInfo, verdict_fields
 from confman_tui.results.model import DrillResult, RunSeries, SeriesKind
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
@@ -37,8 +39,6 @@ from confman_tui.settings import Settings
 from confman_tui.settings.command_table import WATCH
 from confman_tui.settings.faults.schedule import format_schedule
 from confman_tui.settings.scenarios import DRILL_NAME
-from confman_tui.storage.files.formats import to_json
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter

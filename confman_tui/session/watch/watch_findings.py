@@ -20,7 +20,8 @@ from confman_tui.checks.end_state import NOT_SERVING, NodeOutOfService
 from confman_tui.checks.node_errors import repeated_errors_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.restarts import restarts_finding
-from confman_tui.cluster.health.model import CONTRADICTIONS, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.model import CONTRADICTIONS
 from confman_tui.cluster.health.record import SeenFinding
 from confman_tui.cluster.restarts.model import MAX_STARTUP_S
 from confman_tui.cluster.unobserved import Blindness

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.checks.observed import unobserved_finding
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.errors import EXIT_NO_CLUSTER, ClusterError, Reason, UsageError
 from confman_tui.core.event_loop import start_task

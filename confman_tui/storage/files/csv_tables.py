@@ -9,8 +9,8 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.encoding import NotUtf8Error, decode_text
-from confman_tui.results.formatting import one_line
 
 _SEPARATORS = ",;\t|"
 _MAX_ROWS_ABOVE_HEADING = 20

@@ -15,7 +15,7 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
-from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.formatting import from_iso, iso, rounded, to_json
 from confman_tui.results.model import DrillResult, DrillRound, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import (
     RECOVERY_STEPS,
@@ -39,12 +39,7 @@ from confman_tui.storage.files.election_files import (
     verification_fields,
 )
 from confman_tui.storage.files.environment import cluster_document
-from confman_tui.storage.files.formats import (
-    from_json,
-    to_json,
-    write_json,
-    write_rows,
-)
+from confman_tui.storage.files.formats import from_json, write_json, write_rows
 from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.storage.files.scenario_json import findings_document, verdict_and_findings_document
 from confman_tui.wording.verdicts import drill_sentence

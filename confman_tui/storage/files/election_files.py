@@ -20,9 +20,9 @@ from confman_tui.elections.text.of_symptoms import symptom_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.formatting import from_iso, iso, rounded, to_json
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
-from confman_tui.storage.files.formats import to_json, write_rows
+from confman_tui.storage.files.formats import write_rows
 from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.storage.files.output_folder import path_of, remove
 

@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.core.errors import ResultsError
+from confman_tui.storage.files.output_folder import os_error_text
 
 FORMAT_VERSION = 1
 """Increased only when the lines change their meaning, not when events or fields are added."""

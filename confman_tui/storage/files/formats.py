@@ -12,10 +12,10 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.text.command_lines import json_without_commands, without_commands
 from confman_tui.core.text.encoding import NotUtf8Error, decode_text
-from confman_tui.results.formatting import to_json as to_json
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+from confman_tui.storage.files.output_folder import os_error_text, replacing
 
 INVALID_DOCUMENT_ERRORS = (
     msgspec.ValidationError,

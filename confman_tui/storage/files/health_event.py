@@ -9,7 +9,7 @@ from typing import Any, Final
 import msgspec
 
 from confman_tui.cluster.health.findings import of_cluster, of_members, of_setup, of_unobserved
-from confman_tui.cluster.health.model import HealthFinding
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.results.timeline.observed_events import HealthChanged
 from confman_tui.storage.files.event_lines import EventLineError, LineDecoder
 from confman_tui.storage.files.quoted_finding import WordedFinding, quoted_finding

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, HealthFinding, MemberHealth
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
+from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, MemberHealth
 from confman_tui.results.formatting import rounded
 from confman_tui.storage.files.json_fields import copied_fields
 

@@ -13,6 +13,7 @@ import msgspec
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.periods import Period
 from confman_tui.core.text.command_lines import json_without_commands
 from confman_tui.elections.tracking.claims import LeaderClaim
@@ -21,7 +22,7 @@ from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.results.reasons.statements import HistoryTruncated
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.output_folder import ResultsError, replacing
+from confman_tui.storage.files.output_folder import replacing
 
 HISTORY_FILE_NAME = "history.bin.gz"
 HISTORY_CHECK = "history"

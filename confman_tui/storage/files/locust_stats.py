@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.measurement.failure_causes import Cause
 from confman_tui.measurement.outcome import RunOutcome
-from confman_tui.results.formatting import one_line
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 from confman_tui.storage.files.csv_tables import Row, read_table
 from confman_tui.storage.files.formats import read_file
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.files.output_folder import os_error_text
 
 STATS_FILE_SUFFIX = "_stats.csv"
 _REQUIRED_COLUMNS = ("Type", "Name", "Request Count", "Failure Count", "Requests/s", "Max Response Time")

@@ -9,10 +9,11 @@ from pathlib import Path
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.node_log import LogLevel
 from confman_tui.core.text.log_lines import level_of, printable
 from confman_tui.results.formatting import iso
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+from confman_tui.storage.files.output_folder import os_error_text, replacing
 
 NODE_LOG_NAME = "nodes.log"
 MAX_NODE_LOG_CHARS = 4 * 1024 * 1024

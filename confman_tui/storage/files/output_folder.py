@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import IO, TextIO
 
-from confman_tui.core.errors import ResultsError as ResultsError
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.machine.atomic_file import PARTIAL_SUFFIX, atomic_write
 from confman_tui.core.paths import ensure_output_folder
 from confman_tui.core.secret import hide_in_output

@@ -16,9 +16,10 @@ from pathlib import Path
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import RUNS_FOLDER, ensure_output_folder
 from confman_tui.core.text.numbers import counted
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
+from confman_tui.storage.files.output_folder import os_error_text, replacing
 
 DIGESTS_NAME = ".published.json"
 

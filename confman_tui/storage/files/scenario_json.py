@@ -27,7 +27,7 @@ from confman_tui.measurement.failure_causes import Cause, ServerReply
 from confman_tui.measurement.generator_use import GAUGES, GeneratorUse
 from confman_tui.measurement.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.formatting import from_iso, iso, rounded, to_json
 from confman_tui.results.metrics import lower_bounds_in, values_in
 from confman_tui.results.model import DrillResult, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.node_timings import node_timings_of, timings_document
@@ -48,7 +48,7 @@ from confman_tui.storage.files.election_files import (
     verification_document,
     verification_fields,
 )
-from confman_tui.storage.files.formats import from_json, to_json
+from confman_tui.storage.files.formats import from_json
 from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import saved_reason_of, saved_reasons

@@ -8,19 +8,14 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.results.capacity import Capacity
-from confman_tui.results.formatting import iso, rounded
+from confman_tui.results.formatting import iso, rounded, to_json
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.series_text import series_headline_texts
 from confman_tui.results.statistics.curve import knee_of, slope_of
 from confman_tui.results.statistics.repeats import median_of, repetitions_of, spread_by_metric
 from confman_tui.settings import Settings
 from confman_tui.storage.files.environment import environment_document
-from confman_tui.storage.files.formats import (
-    from_json,
-    to_json,
-    write_json,
-    write_rows,
-)
+from confman_tui.storage.files.formats import from_json, write_json, write_rows
 from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.storage.files.scenario_json import (
     findings_document,

@@ -11,14 +11,14 @@ from pathlib import Path
 import msgspec
 
 from confman_tui.cluster.states import NodeState
-from confman_tui.core.errors import Reason
+from confman_tui.core.errors import Reason, ResultsError
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.encoding import NotUtf8Error
 from confman_tui.measurement.failure_causes import Cause
-from confman_tui.results.formatting import from_iso, one_line
+from confman_tui.results.formatting import from_iso
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.storage.files.csv_tables import Row, read_table
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_file
-from confman_tui.storage.files.output_folder import ResultsError
 
 MAX_ROWS = 200_000
 """The row limit, which covers more than two days. Later rows are not read."""

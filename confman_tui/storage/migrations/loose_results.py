@@ -16,8 +16,9 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER, id_for
-from confman_tui.results.formatting import iso
+from confman_tui.results.formatting import iso, to_json
 from confman_tui.results.manifest import (
     ClusterInfo,
     Manifest,
@@ -33,8 +34,8 @@ from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.drill_files import drill_from
 from confman_tui.storage.files.election_files import election_document
 from confman_tui.storage.files.environment import machine_of, without_python_and_platform
-from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json, to_json, write_json
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json, write_json
+from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.storage.files.scenario_json import result_from
 from confman_tui.storage.files.series_files import series_from
 from confman_tui.storage.migrations.results import upgraded_drill, upgraded_series, upgraded_summary

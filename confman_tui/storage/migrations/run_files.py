@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.chain import Document
 
 

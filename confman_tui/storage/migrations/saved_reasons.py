@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import Reason
-from confman_tui.results.formatting import one_line
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.storage.migrations.chain import Document
 
 _UNRELIABLE_WORDS = (Reason.NONE, Reason.NO_SUCCESS, Reason.DOWNTIME_OVER_LIMIT)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from confman_tui.core.errors import ExitReason
 from confman_tui.history.finding import Finding
-from confman_tui.storage.files.formats import from_json, to_json
+from confman_tui.results.formatting import to_json
+from confman_tui.storage.files.formats import from_json
 from confman_tui.storage.migrations.chain import Document
 from confman_tui.storage.migrations.results_in_events import results_in
 from confman_tui.storage.migrations.saved_reasons import fix_reason_word

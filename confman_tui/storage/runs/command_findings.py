@@ -6,12 +6,12 @@ from pathlib import Path
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.results.command import CommandResult, saved_id_of_part
 from confman_tui.results.manifest import CommandInfo, verdict_fields
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 from confman_tui.wording.finding_text import worded
 
 

@@ -9,13 +9,13 @@ from typing import get_args
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.health_event import HealthAwareDecoder
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
 from confman_tui.storage.migrations.events import UpgradedEventLines
 from confman_tui.storage.migrations.from_events.completion import Completion

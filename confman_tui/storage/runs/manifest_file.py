@@ -10,10 +10,11 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import MANIFEST_NAME
+from confman_tui.results.formatting import to_json
 from confman_tui.results.manifest import SCHEMA_VERSION, Manifest, manifest_document
-from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, to_json, write_json
-from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, write_json
 from confman_tui.storage.migrations.manifests import upgraded_manifest
 
 FILE_NAME = MANIFEST_NAME

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, ExitReason, Reason
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.history.finding import Finding
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.run_kind import RunKind

@@ -11,10 +11,10 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.core.paths import RUNS_FOLDER as RUNS_FOLDER
-from confman_tui.core.paths import ensure_output_folder
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.paths import RUNS_FOLDER, ensure_output_folder
 from confman_tui.results.manifest import Manifest
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 
 _MAX_ID_SUFFIX = 10_000

@@ -12,9 +12,10 @@ from typing import Any
 
 import msgspec
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError, UsageError
+from confman_tui.core.paths import RUNS_FOLDER
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.history.finding import Finding
-from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.related_runs import RelatedRuns, without_copies
@@ -22,13 +23,12 @@ from confman_tui.results.run_kind import RunKind
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.suites import SUITE, Suite, suites_among
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
-from confman_tui.storage.files.output_folder import ResultsError, os_error_text
+from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import read_timeline
 from confman_tui.storage.migrations.loose_results import copy_loose_results
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_label
 from confman_tui.storage.runs.result_files import read_drill, read_series, read_summary
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
 LATEST = "latest"
 _MAX_CANDIDATES_SHOWN = 5

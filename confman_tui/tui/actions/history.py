@@ -18,11 +18,10 @@ from textual.app import App, SuspendNotSupported
 
 from confman_tui.commands.run_history import RunHistoryStore
 from confman_tui.core.child_process.start import child_environment
-from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, ResultsError
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.model import ScenarioResult
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable

@@ -7,8 +7,9 @@ from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, GridGroup
+from confman_tui.cluster.health.findings.health_finding import Problem
 from confman_tui.cluster.health.findings.of_members import fsync_period_text
-from confman_tui.cluster.health.model import MemberHealth, Problem
+from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.metrics.history import SLOW_MS
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState, NodeView

@@ -11,7 +11,8 @@ from collections.abc import Collection, Iterator
 
 from textual.content import Content
 
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Severity
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Severity
+from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.core.node_log import LogLevel

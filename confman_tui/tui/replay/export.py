@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from confman_tui.core.errors import EXIT_OK
+from confman_tui.core.errors import EXIT_OK, ResultsError
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import PROGRAM
-from confman_tui.storage.files.output_folder import ResultsError, replacing
+from confman_tui.storage.files.output_folder import replacing
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.replay.app import ReplayApp

@@ -11,7 +11,6 @@ from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.run_kind import RunKind
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import ResolvedSettings, Settings
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.start_options import UiOptions, common_options

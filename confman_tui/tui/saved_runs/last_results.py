@@ -10,13 +10,13 @@ from pathlib import Path
 
 import msgspec
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_store import StoredRun, read_manifest_with_verdict
 

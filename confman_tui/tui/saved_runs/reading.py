@@ -27,7 +27,7 @@ from confman_tui.commands.compared_suites import (
 )
 from confman_tui.commands.report_files import HTML, render_comparison, report_text, save_report_text
 from confman_tui.commands.run_history import OpenedHistoryRun, open_history_run
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.failed_baselines import noting_failed, why_failed, with_failed_repeats
@@ -40,7 +40,6 @@ from confman_tui.results.suites import suites_among
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded, ScenarioEnded
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.loader import OpenedRun
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.tui.saved_runs.listing import RunRow

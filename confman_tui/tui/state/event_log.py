@@ -8,7 +8,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.cluster.health.model import HealthFinding
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind

@@ -6,8 +6,7 @@ from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.clients.shown_names import NodeNames
-from confman_tui.cluster.health.findings.health_finding import Phrasing
-from confman_tui.cluster.health.model import HealthFinding, Problem
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election

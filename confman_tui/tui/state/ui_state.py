@@ -7,7 +7,8 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.downtime.write_window import WriteWindow
-from confman_tui.cluster.health.model import ClusterHealth, Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.cluster.node_usage import NodeUsage

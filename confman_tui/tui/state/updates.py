@@ -22,7 +22,7 @@ from confman_tui.cluster.leader_loss import as_shown
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.of_logs import followed_logs_text
 from confman_tui.printing.event_line import Topic
-from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
@@ -32,7 +32,6 @@ from confman_tui.session.events import (
     CpuUseSampled,
     DeferredRunDropped,
     DowntimeDiagnosed,
-    DrillResult,
     DrillRoundEnded,
     DrillRoundWaits,
     ElectionAdvanced,

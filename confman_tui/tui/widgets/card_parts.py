@@ -12,7 +12,8 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.health.model import MemberHealth, Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.injected_fault import BY_OTHERS
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView

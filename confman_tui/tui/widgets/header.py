@@ -6,7 +6,8 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
-from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
+from confman_tui.cluster.health.findings.health_finding import Problem
+from confman_tui.cluster.health.model import ClusterHealth, Health
 from confman_tui.cluster.states import ONLY_ERRORS
 from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.tables.health_tables import failure_tolerance_text, health_tone, health_word

@@ -6,9 +6,10 @@ import pytest
 
 from confman_tui.checks.progress.doubts import Attempt, Situation
 from confman_tui.checks.progress.nodes import NodeProgress
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import NodeState, Poll, PollKind
+from confman_tui.cluster.states import NodeState, Poll
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.vitals import Vitals
 from tests.support.progress_situations import LIMITS, THREE, A, B, C, killed, view_at, with_node

@@ -5,8 +5,9 @@ import pytest
 from confman_tui.checks.progress.doubts import Attempt, Situation
 from confman_tui.checks.progress.progress_statements import Awaited, ProgressUndecided, UndecidedCause
 from confman_tui.checks.progress.tracker import ProgressTracker
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.caught_up import LogPositions
-from confman_tui.cluster.states import NodeState, Poll, PollKind
+from confman_tui.cluster.states import NodeState, Poll
 from confman_tui.history.finding import FindingStatus
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.vitals import Vitals

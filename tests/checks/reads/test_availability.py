@@ -3,7 +3,7 @@
 import pytest
 
 from confman_tui.checks.reads.availability import Basis, ReadAvailability
-from confman_tui.cluster.states import PollKind
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.operations import register_read

@@ -3,11 +3,13 @@
 import pytest
 
 from confman_tui.clients.metrics.activity import NodeActivity, NodeScrape
-from confman_tui.cluster.membership import Membership, RaftMember
+from confman_tui.clients.poll_kind import PollKind
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.restarts.detector import RestartDetector
 from confman_tui.cluster.restarts.model import RestartEvidence
-from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.cluster.states import Poll
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.systems.members import RaftMember
 from confman_tui.systems.vitals import Vitals
 
 NODES = A, B, C = tuple(f"http://127.0.0.1:{port}" for port in (1, 2, 3))

@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.run_kind import RunKind
@@ -21,8 +22,7 @@ from confman_tui.session.event_log.recording import Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.storage.files import event_lines
-from confman_tui.storage.files.output_folder import ResultsError
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME, RunFolder
+from confman_tui.storage.runs.run_folder import RunFolder
 from tests.support.screen_story import START, election_run
 from tests.support.waiting import wait_for
 

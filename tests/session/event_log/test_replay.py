@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.elections.events import NO_CONTEXT
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.commands import SessionCommands
@@ -16,7 +17,6 @@ from confman_tui.session.events import ElectionMeasured, Event, Level, NoticeGiv
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
-from confman_tui.storage.files.output_folder import ResultsError
 from tests.support.event_files import record
 from tests.support.screen_story import START, election_run
 

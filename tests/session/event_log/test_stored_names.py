@@ -4,7 +4,7 @@ from pathlib import Path
 
 from msgspec import inspect
 
-from confman_tui.cluster.health.model import HealthFinding
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.session.event_log.event_codec import EVENT_TYPES
 from confman_tui.storage.files.quoted_finding import WordedFinding
 

@@ -5,8 +5,8 @@ import pytest
 from confman_tui.core import errors
 from confman_tui.history.finding import Finding
 from confman_tui.measurement.saturation import GeneratorBound
+from confman_tui.results.model import DrillResult
 from confman_tui.results.verdict import State, verdict_of
-from confman_tui.session.events import DrillResult
 from confman_tui.wording.verdicts import drill_sentence
 from tests.support import result_samples
 

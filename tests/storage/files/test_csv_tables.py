@@ -9,9 +9,9 @@ from collections.abc import Callable
 
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.storage.files.csv_tables import read_table
 from confman_tui.storage.files.locust_stats import read_stats
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import read_timeline
 from tests.support.report_runs import timeline
 

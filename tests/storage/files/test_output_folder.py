@@ -13,16 +13,9 @@ from typing import Any
 
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.history.write_verdict import Verification
-from confman_tui.storage.files.output_folder import (
-    ResultsError,
-    check_writable,
-    os_error_text,
-    path_of,
-    publish,
-    remove,
-    replacing,
-)
+from confman_tui.storage.files.output_folder import check_writable, os_error_text, path_of, publish, remove, replacing
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.files.timeline_csv import TimelineWriter
 from tests.support import result_samples

@@ -3,8 +3,8 @@
 import pytest
 
 from confman_tui.cluster.states import NodeState
+from confman_tui.core.errors import ResultsError
 from confman_tui.measurement.failure_causes import Cause
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import read_timeline
 from tests.support.report_runs import timeline
 from tests.support.result_samples import START

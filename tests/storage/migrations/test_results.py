@@ -10,10 +10,10 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import Breach, BrokenKey
 from confman_tui.measurement.failure_causes import Cause
+from confman_tui.results.formatting import to_json
 from confman_tui.results.model import Trend
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import drill_from
-from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.scenario_json import result_from, saved_scenario_document, scenario_document
 from confman_tui.storage.migrations.results import upgraded_drill, upgraded_summary
 from confman_tui.wording.finding_text import finding_text

@@ -5,8 +5,8 @@ import json
 import msgspec
 import pytest
 
+from confman_tui.core.errors import ResultsError
 from confman_tui.results.manifest import SCHEMA_VERSION, ManifestMetrics
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
 from tests.support.kept_runs import manifest
 

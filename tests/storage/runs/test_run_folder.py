@@ -8,10 +8,12 @@ from pathlib import Path
 import pytest
 
 from confman_tui.commands.results_only import results_only
-from confman_tui.storage.files.output_folder import ResultsError, publish
+from confman_tui.core.errors import ResultsError
+from confman_tui.core.paths import RUNS_FOLDER
+from confman_tui.storage.files.output_folder import publish
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.manifest_file import read_manifest
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER, RunFolder
+from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import kept, manifest

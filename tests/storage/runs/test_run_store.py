@@ -11,12 +11,12 @@ from tempfile import TemporaryDirectory
 import psutil
 import pytest
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.core.machine.processes import identity_of
+from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.results.run_kind import RunKind
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.manifest_file import FILE_NAME
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER, RunFolder
+from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.kept_runs import HOUR_S, kept, manifest

@@ -22,8 +22,9 @@ from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.shown_names import NO_NAMES
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
 from confman_tui.cluster.health.findings.of_cluster import AlarmRaised
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
+from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.commands.check import run_check
@@ -53,6 +54,7 @@ from confman_tui.results.comparison.compare import compare_results
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import locustfile_finding
+from confman_tui.results.formatting import to_json
 from confman_tui.results.manifest import Manifest, manifest_document
 from confman_tui.results.model import DrillResult, ScenarioResult, SeriesKind
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
@@ -63,7 +65,7 @@ from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.election_files import election_document, outage_document
-from confman_tui.storage.files.formats import to_json, write_json
+from confman_tui.storage.files.formats import write_json
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.storage.files.history_file import truncation_finding
 from confman_tui.storage.files.series_files import save_series, series_document

@@ -8,8 +8,9 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from confman_tui.checks.recorder import HistoryRecorder
+from confman_tui.clients.poll_kind import PollKind
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import ClusterView, Poll, PollKind
+from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.meter import ElectionMeter

@@ -15,6 +15,7 @@ import msgspec
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import node_display_name, short_names
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import EVENT_LOG_NAME, MANIFEST_NAME
 from confman_tui.elections.diagnosis.causes import of_fault
 from confman_tui.elections.diagnosis.first_signs import diagnose
@@ -34,7 +35,6 @@ from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
 from confman_tui.storage.files.event_lines import LineDecoder
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log
-from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.migrations.events import UpgradedEventLines
 from confman_tui.storage.migrations.from_events.outage_parts import OutageParts, lacks_parts
 
