@@ -133,7 +133,7 @@ class Reason(StrEnum):
     THROTTLED = "throttled"
     UNPLANNED_INCIDENT = "unplanned incident"
     WRITES_NOT_CHECKED = "writes not judged"
-    """The value is that of released files; people see `label_of` it."""
+    """The value is that of saved files; people see `label_of` it."""
     WRITES_DID_NOT_RESUME = "writes did not resume"
     WRITES_RESUMED_LATE = "writes resumed after the load"
     REQUESTS_FAILED = "requests failed"

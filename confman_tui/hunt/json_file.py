@@ -16,7 +16,6 @@ from confman_tui.hunt.words import answer_text
 from confman_tui.results.formatting import to_json
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
-from confman_tui.storage.migrations.experiments import upgraded_hunt
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.wording.finding_text import finding_text
 
@@ -69,7 +68,7 @@ def read_hunt(folder: Path) -> Hunt:
         document = read_json(path, "hunt")
         if document["format_version"] > FORMAT_VERSION:
             raise ResultsError(f"{path} is from a newer version of confman-tui; upgrade to open it")
-        hunt = from_json(upgraded_hunt(document), Hunt)
+        hunt = from_json(document, Hunt)
         if hunt.finding_trial is not None and HuntResult(hunt).violation is None:
             raise ValueError("no trial of the smallest setup has the violation")
     except INVALID_DOCUMENT_ERRORS as error:

@@ -33,7 +33,7 @@ class GeneratorUse:
     others_cpu: float | None = None
     """The mean CPU use of all other programs on this machine; None if it is not known."""
     usable_cpu: CpuUse | None = None
-    """None where it is not known, and in the results of earlier releases."""
+    """None if not recorded."""
 
     @property
     def machine(self) -> CpuUse | None:

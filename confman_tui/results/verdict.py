@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
+from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import (
     EXIT_DATA_LOSS,
     EXIT_INCONCLUSIVE,
@@ -23,15 +24,16 @@ from confman_tui.core.errors import (
     Reason,
     common_bottleneck,
 )
+from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.faults.statements import ReturnedEarly
+from confman_tui.history.example import Example
 from confman_tui.history.finding import Finding
 from confman_tui.history.violation_count import ViolationCount
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillResult, RunSeries, ScenarioResult
 from confman_tui.results.reasons.consequences import cause_of
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES, as_counted_by
-from confman_tui.results.reasons.labels import wrong_nodes_suffix
 from confman_tui.results.reasons.own_findings import run_findings, series_findings
 from confman_tui.results.reasons.violation_counts import violation_counts_of, with_violation_count
 from confman_tui.results.tree import AnyResult, saved_id_of
@@ -82,8 +84,17 @@ def finding_label(finding: Finding) -> str:
     """Return the label of the finding's reason, for a failure with the nodes that were wrong."""
     label = reason_label(finding)
     if finding.exit_code:
-        label += wrong_nodes_suffix(finding.example)
+        label += _wrong_nodes_suffix(finding.example)
     return label
+
+
+def _wrong_nodes_suffix(example: Example | None) -> str:
+    """Return a text such as " on node-1", or "" if no node is known to be wrong."""
+    if example is None or not example.affected_nodes:
+        return ""
+    if len(example.affected_nodes) > 2 and set(example.affected_nodes) == set(example.node_names):
+        return " on all nodes"
+    return f" on {name_list(sorted(map(NodeNames(example.node_names), example.affected_nodes)))}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,10 +13,10 @@ from confman_tui.commands.run_history import RunHistoryStore
 from confman_tui.commands.run_listing import run_state_text
 from confman_tui.commands.saved_runs import run_runs
 from confman_tui.core.errors import UsageError
+from confman_tui.core.paths import MANIFEST_NAME
 from confman_tui.results.manifest import SCHEMA_VERSION, ClusterInfo
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import report_runs, result_samples
 from tests.support.kept_runs import HOUR_S, kept
@@ -98,7 +98,7 @@ def test_the_list_as_json(tmp_path):
     assert document["runs"][0]["id"] == folder.id
     assert document["runs"][0]["figures"]["p99_us"] == 110_400
     assert "problems" not in document
-    (folder.path / FILE_NAME).write_text("")
+    (folder.path / MANIFEST_NAME).write_text("")
     document = json.loads(said(tmp_path, "--json"))
     assert (document["runs"], len(document["problems"])) == ([], 1)
 

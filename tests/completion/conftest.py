@@ -1,7 +1,6 @@
 import pytest
 
-from confman_tui.core.paths import RUNS_FOLDER
-from confman_tui.storage.runs.manifest_file import FILE_NAME
+from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER
 
 
 @pytest.fixture
@@ -18,6 +17,6 @@ def add_run(home):
     def add(run_id, output_dir="results"):
         folder = home / output_dir / RUNS_FOLDER / run_id
         folder.mkdir(parents=True)
-        (folder / FILE_NAME).touch()
+        (folder / MANIFEST_NAME).touch()
 
     return add

@@ -34,7 +34,7 @@ class CpuUse:
     def of_all_cores(
         cls, busy: float | None, program: float | None, nodes: float, others: float | None
     ) -> CpuUse | None:
-        """Convert what earlier releases recorded; ``busy`` is a share of all cores. None if a value is unknown."""
+        """Estimate it from ``busy``, a share of all cores and not of the usable ones. None if a value is unknown."""
         if not busy or program is None or others is None:
             return None
         return cls((program + nodes + others) * (1 / busy - 1), program, nodes, others)

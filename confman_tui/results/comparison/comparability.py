@@ -168,7 +168,7 @@ def shown_comparison(result: ScenarioResult) -> Comparison | None:
     if comparison is None:
         return None
     is_comparable = comparison.comparable
-    if is_comparable is None:  # older results only have the key counts
+    if is_comparable is None:  # not recorded, so only the key counts can tell
         is_comparable = differing_key_counts(result) is None
     return comparison if is_comparable else None
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from confman_tui.session.event_log.event_codec import EventCodec
-from confman_tui.storage.migrations.events import UpgradedEventLines
+from confman_tui.storage.migrations.event_logs import UpgradedEventLines
 
 
 class EventsReader(UpgradedEventLines):

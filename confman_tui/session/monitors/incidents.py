@@ -303,7 +303,7 @@ class IncidentTracker(ChangeListener):
         return None if election is None else self.restarts.with_restart(election)
 
     def _report_elections(self, elections: Sequence[Election], *, stalled_writes_added: bool = False) -> None:
-        """Complete each election with what else is known of it, store it in place of any earlier version, and emit it.
+        """Complete each election with what else is known of it, store it in place of its earlier state, and emit it.
         ``stalled_writes_added`` means that they were reported before, and now have their count of stalled writes."""
         if not stalled_writes_added:
             elections = [self.restarts.with_restart(election) for election in elections]

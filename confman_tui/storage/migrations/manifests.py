@@ -8,12 +8,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
+from confman_tui.storage.migrations import to_0_4, to_0_6, to_0_9, to_0_10, to_0_11, to_0_12, to_0_13
 from confman_tui.storage.migrations.chain import FIRST_RELEASE, Document, Release, Steps, release_of, steps_after
-from confman_tui.storage.migrations.manifest_steps import to_0_4, to_0_6, to_0_10, to_0_11, to_0_12, to_0_13
 
 MANIFEST_STEPS: Final[Steps[[Document, Path]]] = {
     (0, 4): to_0_4.upgrade_manifest,
     (0, 6): to_0_6.upgrade_manifest,
+    (0, 9): to_0_9.upgrade_manifest,
     (0, 10): to_0_10.upgrade_manifest,
     (0, 11): to_0_11.upgrade_manifest,
     (0, 12): to_0_12.upgrade_manifest,

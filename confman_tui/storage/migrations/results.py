@@ -5,9 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from confman_tui.results.manifest import Manifest
-from confman_tui.storage.migrations import to_0_2, to_0_7, to_0_10, to_0_13
+from confman_tui.storage.migrations import to_0_2, to_0_7, to_0_9, to_0_10, to_0_13
 from confman_tui.storage.migrations.chain import Document, Release, Steps, release_of, steps_after
-from confman_tui.storage.migrations.event_steps import to_0_9
 
 RESULT_STEPS: Final[Steps[[Document]]] = {
     (0, 2): to_0_2.upgrade_result,

@@ -25,7 +25,7 @@ def add_violation_counts(owner: Document, words: Iterable[str]) -> None:
 
 def add_violation_count_to_finding(finding: Document) -> None:
     """Give a finding that has no statements the count that its word names."""
-    if not finding.get("statements") and (count := _count_in(finding.get("brief", ""))):
+    if count := _count_in(finding.get("brief", "")):
         finding["metrics"] = {KIND_KEY: count["kind"], COUNT_KEY: count["count"], **finding.get("metrics", {})}
 
 

@@ -1,4 +1,4 @@
-"""What 0.2.0 changed. The earliest results of 0.1.0 also lack what its later ones have."""
+"""What 0.2.0 changed."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.health_event import HealthAwareDecoder
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
-from confman_tui.storage.migrations.events import UpgradedEventLines
+from confman_tui.storage.migrations.event_logs import UpgradedEventLines
 from confman_tui.storage.migrations.from_events.completion import Completion
 from confman_tui.storage.migrations.from_events.timeline import with_stall_and_stuck_nodes
 from confman_tui.storage.runs.run_store import StoredRun

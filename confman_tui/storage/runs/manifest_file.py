@@ -17,18 +17,16 @@ from confman_tui.results.manifest import SCHEMA_VERSION, Manifest, manifest_docu
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json, write_json
 from confman_tui.storage.migrations.manifests import upgraded_manifest
 
-FILE_NAME = MANIFEST_NAME
-
 
 def write_manifest(folder: Path, manifest: Manifest) -> None:
     """Replace ``run.json`` atomically. Raises ResultsError."""
-    write_json(folder / FILE_NAME, to_json(manifest_document(manifest)))
+    write_json(folder / MANIFEST_NAME, to_json(manifest_document(manifest)))
 
 
 def write_label(folder: Path, label: str) -> None:
     """Change the label in ``run.json``, whose other fields stay as they were saved. Raises ResultsError."""
     with _reading(folder) as document:
-        write_json(folder / FILE_NAME, {**document, "label": label})
+        write_json(folder / MANIFEST_NAME, {**document, "label": label})
 
 
 def read_manifest(folder: Path) -> Manifest:
@@ -44,7 +42,7 @@ def read_manifest(folder: Path) -> Manifest:
 @contextmanager
 def _reading(folder: Path) -> Iterator[dict[str, Any]]:
     """Yield the saved JSON, and raise ResultsError if it turns out to be invalid."""
-    path = folder / FILE_NAME
+    path = folder / MANIFEST_NAME
     try:
         document = read_json(path, "run")
         if not isinstance(document, dict):

@@ -12,10 +12,10 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.errors import ResultsError
-from confman_tui.core.paths import RUNS_FOLDER, ensure_output_folder
+from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER, ensure_output_folder
 from confman_tui.results.manifest import Manifest
 from confman_tui.storage.files.output_folder import os_error_text
-from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
+from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
 
 _MAX_ID_SUFFIX = 10_000
 
@@ -61,15 +61,15 @@ class RunFolder:
             before = self.manifest
             self.manifest = msgspec.structs.replace(before, **changes)
             has_ended = before.complete or before.ended is not None
-            if self.manifest != before and has_ended and (self.path / FILE_NAME).exists():
+            if self.manifest != before and has_ended and (self.path / MANIFEST_NAME).exists():
                 self.update()
 
     def restore(self) -> Path:
         """Return the folder's path, and make the folder again if somebody has removed it during the run. A run that was
         complete stays removed, since the user may have meant it."""
-        if not (self.manifest.complete or self._is_discarded or (self.path / FILE_NAME).exists()):
+        if not (self.manifest.complete or self._is_discarded or (self.path / MANIFEST_NAME).exists()):
             self.make_again()
-            if (self.path / FILE_NAME).exists():
+            if (self.path / MANIFEST_NAME).exists():
                 self.on_restored()
         return self.path
 

@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 
 from confman_tui.core.errors import ResultsError, UsageError
-from confman_tui.core.paths import RUNS_FOLDER
+from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.history.finding import Finding
 from confman_tui.results.manifest import Manifest, with_verdict_of
@@ -27,7 +27,7 @@ from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import read_timeline
 from confman_tui.storage.migrations.loose_results import copy_loose_results
-from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_label
+from confman_tui.storage.runs.manifest_file import read_manifest, write_label
 from confman_tui.storage.runs.result_files import read_drill, read_series, read_summary
 
 LATEST = "latest"
@@ -287,11 +287,11 @@ def _suite_among(runs: Sequence[Manifest], reference: str) -> Suite | None:
 def _run_in_directory(reference: str) -> StoredRun | None:
     """Return the run in the folder ``reference``; else raise UsageError for a path, or return None for a bare name."""
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
-    if reference and os.path.lexists(Path(reference, FILE_NAME)):
+    if reference and os.path.lexists(Path(reference, MANIFEST_NAME)):
         folder = Path(os.path.realpath(reference))
         return StoredRun(read_manifest_with_verdict(folder), folder)
     if os.sep in reference or reference in (os.curdir, os.pardir):
-        why = f"holds no {FILE_NAME}" if os.path.isdir(reference) else "is not a directory"  # noqa: PTH112
+        why = f"holds no {MANIFEST_NAME}" if os.path.isdir(reference) else "is not a directory"  # noqa: PTH112
         raise UsageError(
             f"'{one_line(reference, 200)}' {why}; a run is an ID, {LATEST}, or a directory such as runs/ID"
         )
@@ -310,13 +310,13 @@ def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], di
     manifests, damaged = list[Manifest](), dict[str, str]()
     for folder in _subfolders(parent):
         names = _file_names(folder)  # none in a folder that another program is just creating or removing
-        if names and FILE_NAME not in names:
-            problems.append(f"{folder} holds no {FILE_NAME}, so the run is left out")
+        if names and MANIFEST_NAME not in names:
+            problems.append(f"{folder} holds no {MANIFEST_NAME}, so the run is left out")
         elif names != []:
             try:
                 manifests.append(read_manifest_with_verdict(folder))
             except ResultsError as error:
-                if names is None or (folder / FILE_NAME).exists():
+                if names is None or (folder / MANIFEST_NAME).exists():
                     damaged[folder.name] = str(error)
     return manifests, damaged
 

@@ -11,13 +11,12 @@ from pathlib import Path
 import msgspec
 
 from confman_tui.core.errors import ResultsError
-from confman_tui.core.paths import RUNS_FOLDER
+from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
-from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_store import StoredRun, read_manifest_with_verdict
 
 
@@ -45,7 +44,7 @@ def find_last_results(
         if not is_wanted():
             return {}
         with contextlib.suppress(ResultsError, *INVALID_DOCUMENT_ERRORS):
-            head = msgspec.convert(read_json(folder / FILE_NAME, "run"), _RunHead)
+            head = msgspec.convert(read_json(folder / MANIFEST_NAME, "run"), _RunHead)
             has_row = head.kind is RunKind.SCENARIO and head.of_scenario in scenarios and not head.parent
             if has_row and head.complete and _is_same_cluster(head.cluster, config):
                 candidates.append((head.started, folder, head.of_scenario))

@@ -272,7 +272,7 @@ def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
 
 
 def _record_election(state: UiState, election: Election) -> None:
-    """Add a finished election, or replace its earlier version. An election is identified by its ``origin`` time."""
+    """Add a finished election, or replace its earlier state. An election is identified by its ``origin`` time."""
     if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
         state.ongoing_election = None
     elections = [known for known in state.elections if known.origin != election.origin]

@@ -19,7 +19,7 @@ import msgspec
 
 from confman_tui.results.timeline.cluster_events import EvidenceRecorded
 from confman_tui.storage.files.event_lines import LineDecoder
-from confman_tui.storage.migrations.events import UpgradedEventLines
+from confman_tui.storage.migrations.event_logs import UpgradedEventLines
 from tests.support.scoreboard import SAVED, Outcome, Recording, saved_recordings, table
 
 _POLLED_BEFORE_S = 1.5

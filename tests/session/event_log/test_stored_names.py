@@ -1,5 +1,6 @@
 """Class and field names of events are stored in ``events.ndjson.gz``, so renaming one needs a migration."""
 
+import re
 from pathlib import Path
 
 from msgspec import inspect
@@ -9,6 +10,11 @@ from confman_tui.session.event_log.event_codec import EVENT_TYPES
 from confman_tui.storage.files.quoted_finding import WordedFinding
 
 PINNED = Path(__file__).parents[2] / "data/stored/event-fields.txt"
+MIGRATED = re.compile(
+    r"^ReadsJudged\.|^ElectionMeasured\.explained|^LateWritesFound\.is_amended|\.troubles\b"
+    r"|^(GeneratorWatched\.sample|SampleRecorded\.generator)\.engine_wait"
+)
+"""The fields that no event has any more, because a step of `storage/migrations` takes their place."""
 
 
 def stored_fields():
@@ -37,4 +43,5 @@ def test_every_released_event_keeps_its_class_and_field_names():
     present = stored_fields()
     rows = [line.split() for line in PINNED.read_text().splitlines()]
     assert len(rows) > 100
-    assert [f"{path}.{name}" for path, *names in rows for name in names if name not in present.get(path, ())] == []
+    gone = [f"{path}.{name}" for path, *names in rows for name in names if name not in present.get(path, ())]
+    assert [field for field in gone if not MIGRATED.search(field)] == []

@@ -30,8 +30,8 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
-from confman_tui.storage.migrations.event_steps.to_0_9 import quote_count_of_earlier_incidents
-from confman_tui.storage.migrations.events import EVENT_STEPS
+from confman_tui.storage.migrations.event_logs import EVENT_STEPS
+from confman_tui.storage.migrations.manifests import upgraded_manifest
 from confman_tui.storage.migrations.results import upgraded_summary
 from confman_tui.wording.finding_text import read_statement, statement_text
 from tests.support import result_samples
@@ -222,7 +222,9 @@ def test_health_gets_the_finding_that_checks_look_for_and_advice_in_present_word
     assert other.advice == "If they are permanently lost, restore them."
 
 
-def test_the_count_of_earlier_incidents_keeps_its_sentence():
+def test_the_count_of_earlier_incidents_keeps_its_sentence(tmp_path):
     statement = {"kind": "more_incidents", "nodes": [], "values": {"count": 2}, "subject": ""}
-    quote_count_of_earlier_incidents(statement)
+    upgraded_manifest(
+        {"kind": "watch", "schema_version": 6, "command": {"findings": [{"statements": [statement]}]}}, tmp_path
+    )
     assert statement_text(read_statement(msgspec.convert(statement, SavedStatement))) == "and 2 earlier events"

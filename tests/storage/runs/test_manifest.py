@@ -6,13 +6,14 @@ import msgspec
 import pytest
 
 from confman_tui.core.errors import ResultsError
+from confman_tui.core.paths import MANIFEST_NAME
 from confman_tui.results.manifest import SCHEMA_VERSION, ManifestMetrics
-from confman_tui.storage.runs.manifest_file import FILE_NAME, read_manifest, write_manifest
+from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
 from tests.support.kept_runs import manifest
 
 
 def _changed(folder, **changes):
-    path = folder / FILE_NAME
+    path = folder / MANIFEST_NAME
     path.write_text(json.dumps({**json.loads(path.read_text()), **changes}))
 
 
@@ -34,7 +35,7 @@ def test_the_folders_name_is_its_id_whatever_it_says(folder):
 
 
 def test_fields_missing_in_early_versions_are_unknown(folder):
-    (folder / FILE_NAME).write_text(json.dumps({"kind": "scenario", "started": 1e9}))
+    (folder / MANIFEST_NAME).write_text(json.dumps({"kind": "scenario", "started": 1e9}))
     found = read_manifest(folder)
     assert (found.users, found.watch, found.metrics.rps, found.complete) == (None, None, None, False)
 
@@ -62,10 +63,10 @@ def test_of_a_newer_version_what_is_understood_is_taken(folder):
     ],
 )
 def test_a_damaged_manifest_gives_a_one_sentence_error(folder, text, why):
-    (folder / FILE_NAME).write_text(text)
+    (folder / MANIFEST_NAME).write_text(text)
     with pytest.raises(ResultsError, match=why) as caught:
         read_manifest(folder)
-    assert str(folder / FILE_NAME) in str(caught.value)
+    assert str(folder / MANIFEST_NAME) in str(caught.value)
 
 
 def test_metrics_that_are_no_numbers_stay_out_of_the_file(folder):

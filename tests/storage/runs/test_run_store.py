@@ -13,9 +13,8 @@ import pytest
 
 from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.core.machine.processes import identity_of
-from confman_tui.core.paths import RUNS_FOLDER
+from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER
 from confman_tui.results.run_kind import RunKind
-from confman_tui.storage.runs.manifest_file import FILE_NAME
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
@@ -81,7 +80,7 @@ def test_a_run_gives_its_files(tmp_path):
     assert (result.outcome, result.run_id) == (sample.outcome, folder.id)
     assert (run.drill(), run.series()) == (None, None)
     assert run.path("timeline.csv").name.endswith("_timeline.csv.part"), "of a killed run there is a part"
-    assert run.path(FILE_NAME).name == FILE_NAME
+    assert run.path(MANIFEST_NAME).name == MANIFEST_NAME
     with pytest.raises(ResultsError, match=r"holds no events.ndjson.gz"):
         run.path("events.ndjson.gz")
     run.path("summary.json").write_text("{")
@@ -160,13 +159,13 @@ def test_the_index_of_an_earlier_release_is_ignored(tmp_path):
 
 def test_a_damaged_run_is_reported_and_the_others_work(tmp_path):
     good, bad = kept(tmp_path, 0), kept(tmp_path, 1)
-    (bad.path / FILE_NAME).write_text("{")
+    (bad.path / MANIFEST_NAME).write_text("{")
     (tmp_path / RUNS_FOLDER / "stray file").write_text("")
     (tmp_path / RUNS_FOLDER / "stray folder").mkdir()
     store = RunStore(tmp_path)
     for _ in range(2):
         assert [one.id for one in store.runs()] == [good.id]
-        assert store.problems == (f"{bad.path / FILE_NAME} is broken, so the run is left out",)
+        assert store.problems == (f"{bad.path / MANIFEST_NAME} is broken, so the run is left out",)
         assert store.damaged == {bad.id: store.problems[0]}
 
 
@@ -229,6 +228,6 @@ def test_in_a_folder_that_is_read_only_reading_works():
         done = subprocess.run(line, capture_output=True, text=True, check=True, env=dict(os.environ))
         said = done.stdout.splitlines()
         assert said[0] == "1 () small"
-        assert said[1].endswith(f"{FILE_NAME} can't be written: permission denied")
+        assert said[1].endswith(f"{MANIFEST_NAME} can't be written: permission denied")
         assert said[2] == f"{one.path} can't be removed: permission denied"
-        assert (one.path / FILE_NAME).exists()
+        assert (one.path / MANIFEST_NAME).exists()

@@ -35,7 +35,7 @@ from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
 from confman_tui.storage.files.event_lines import LineDecoder
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log
-from confman_tui.storage.migrations.events import UpgradedEventLines
+from confman_tui.storage.migrations.event_logs import UpgradedEventLines
 from confman_tui.storage.migrations.from_events.outage_parts import OutageParts, lacks_parts
 
 

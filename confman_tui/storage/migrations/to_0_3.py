@@ -1,4 +1,4 @@
-"""What 0.3.0 changed in the events."""
+"""What 0.3.0 changed."""
 
 from __future__ import annotations
 

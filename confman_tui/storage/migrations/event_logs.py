@@ -8,11 +8,10 @@ from typing import Final, Protocol
 import msgspec
 
 from confman_tui.storage.files.event_lines import EventLines, RawEventLine
-from confman_tui.storage.migrations import to_0_7, to_0_10, to_0_13
+from confman_tui.storage.migrations import to_0_3, to_0_7, to_0_8, to_0_9, to_0_10, to_0_13
 from confman_tui.storage.migrations.chain import Document, Release, Steps, release_of, steps_after
-from confman_tui.storage.migrations.event_steps import to_0_3, to_0_8, to_0_9
-from confman_tui.storage.migrations.event_steps.to_0_7 import AmendedRunLines
 from confman_tui.storage.migrations.results_in_events import EVENTS_WITH_RESULTS
+from confman_tui.storage.migrations.to_0_7 import AmendedRunLines
 
 _STEPS_FOR_RESULTS: Final = {
     (0, 9): to_0_9.add_generator_data_to_results_in,

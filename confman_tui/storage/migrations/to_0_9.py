@@ -1,10 +1,14 @@
-"""What 0.9.0 changed in the events, and in the parts of them that results have too."""
+"""What 0.9.0 changed."""
 
 from __future__ import annotations
 
 import re
+from pathlib import Path
 from typing import Final
 
+import msgspec
+
+from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.text.numbers import counted
 from confman_tui.storage.files.health_event import findings_in
 from confman_tui.storage.migrations.chain import Document
@@ -70,21 +74,14 @@ def add_generator_data_to_second(event: Document) -> None:
 
 def _add_usable_cpu_to_sample(sample: Document) -> None:
     nodes = sum(sample.get("node_cpu", {}).values())
-    usable = _cpu_use_of_all_cores(sample["machine_cpu"], sample["program_cpu"], nodes, sample.get("others_cpu"))
-    sample.setdefault("usable_cpu", usable)
+    usable = CpuUse.of_all_cores(sample["machine_cpu"], sample["program_cpu"], nodes, sample.get("others_cpu"))
+    sample.setdefault("usable_cpu", msgspec.to_builtins(usable))
 
 
-def _cpu_use_of_all_cores(
-    busy: float | None, program: float | None, nodes: float, others: float | None
-) -> Document | None:
-    """Return a `CpuUse`; None if a value is unknown. ``busy`` is a share of all cores, and the others are in cores."""
-    if not busy or program is None or others is None:
-        return None
-    return {"free": (program + nodes + others) * (1 / busy - 1), "program": program, "nodes": nodes, "others": others}
-
-
-def quote_count_of_earlier_incidents(statement: Document) -> None:
+def upgrade_manifest(manifest: Document, folder: Path) -> None:
     """Turn the statement that ended a long list of incidents between runs into its sentence."""
-    if statement["kind"] == "more_incidents":
-        count = counted(statement["values"]["count"], "earlier event")
-        statement |= {"kind": "quote", "values": {"text": f"and {count}"}}
+    for finding in (manifest.get("command") or {}).get("findings", ()):
+        for statement in finding.get("statements", ()):
+            if statement["kind"] == "more_incidents":
+                count = counted(statement["values"]["count"], "earlier event")
+                statement |= {"kind": "quote", "values": {"text": f"and {count}"}}

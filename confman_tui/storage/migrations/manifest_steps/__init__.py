@@ -1,1 +1,0 @@
-"""The steps for `run.json` and `experiment.json`."""
