@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -85,4 +86,8 @@ def kept_search(output_dir: Path) -> tuple[RunFolder, list[RunFolder]]:
             "metrics": scenario_run_metrics(result),
         }
         trials.append(kept(output_dir, number, result, **fields))
+        (summary,) = trials[-1].path.glob("*_summary.json")
+        saved = json.loads(summary.read_text()) | {"version": "0.3.0"}
+        del saved["is_trial"]
+        summary.write_text(json.dumps(saved))
     return search, trials

@@ -13,7 +13,7 @@ from confman_tui.measurement.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
 from confman_tui.session.events import ThresholdsChanged
-from confman_tui.storage.runs.early_elections import EarlyElections
+from confman_tui.storage.migrations.from_events.completion import Completion
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
 from tests.support.hunts import simulated_runner
@@ -131,6 +131,6 @@ async def test_a_search_of_an_earlier_release_no_longer_advises_workers_on_a_bus
     blamed = Trial(30, TrialOutcome.GENERATOR, "the generator was the limit: try --workers 2")
     found = Capacity("p99 < 50 ms", "writes/s", (Trial(200, TrialOutcome.SUSTAINED), blamed))
     series = RunSeries(SeriesKind.CAPACITY, ("write-10u",), "small", 15.0, (200, 30), points, capacity=found)
-    found = EarlyElections(tmp_path).in_series(series).capacity
+    found = Completion(tmp_path).in_series(series).capacity
     assert found.trials[1].reason == f"{BUSY}: try an idle machine"
     assert found.result_text.startswith("unreliable: ")
