@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead
 from confman_tui.core.text import numbers
+from confman_tui.core.text.cell_width import one_line
 from confman_tui.results import formatting
 from confman_tui.storage.files.election_files import write_elections, write_reads, write_recoveries
 from confman_tui.storage.files.timeline_csv import TimelineWriter
@@ -103,7 +104,7 @@ def test_other_times_are_refused(text):
 
 
 def test_hostile_text_becomes_one_harmless_line():
-    shown = formatting.one_line("[red]a\x1b[2Jb\nc\u202e" + "x" * 10_000)
+    shown = one_line("[red]a\x1b[2Jb\nc\u202e" + "x" * 10_000)
     assert shown.startswith("[red]a?[2Jb?c?")
     assert shown.isprintable()
     assert len(shown) == 200
