@@ -386,7 +386,7 @@ async def test_a_run_saves_the_role_of_the_only_node_that_it_read_from(store, fl
         await run_command(f"--duration 1 --scenario {flags}", cluster)
     run = store.find("latest")
     assert run.result().read_role == role
-    as_in_early_version = json.loads(run.path("summary.json").read_text())
+    as_in_early_version = json.loads(run.path("summary.json").read_text()) | {"version": "0.9.0"}
     del as_in_early_version["read_role"]
     run.path("summary.json").write_text(json.dumps(as_in_early_version))
     assert run.result().read_role == role

@@ -114,6 +114,8 @@ def save_series(
 
 def series_from(document: Mapping[str, Any]) -> RunSeries:
     """Parse the JSON of `save_series`. If it is invalid, raise one of `INVALID_DOCUMENT_ERRORS`."""
+    if not document["scenarios"]:
+        raise ValueError("no scenario")
     points = [{**point, "results": list(map(result_fields, point["results"]))} for point in document["points"]]
     return from_json({**document, "kind": document["series"], "points": points}, RunSeries)
 

@@ -2,10 +2,11 @@
 
 import json
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
-from confman_tui.core.errors import EXIT_SAVE_FAILED, Reason
+from confman_tui.core.errors import EXIT_SAVE_FAILED, Reason, ResultsError
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import Breach, BrokenKey
@@ -16,8 +17,11 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import drill_from
 from confman_tui.storage.files.scenario_json import result_from, saved_scenario_document, scenario_document
 from confman_tui.storage.migrations.results import upgraded_drill, upgraded_summary
+from confman_tui.storage.runs.result_files import read_series
 from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
+
+STORED = Path(__file__).parents[2] / "data" / "stored"
 
 
 def read_as_of(version, *missing, result=None, **fields):
@@ -124,3 +128,11 @@ def test_a_finding_that_was_saved_as_a_sentence_gets_todays_terms(saved, shown):
     findings = [Finding("a", FindingStatus.FAILED, saved), Finding.of_check("b", FindingStatus.FAILED, Quote(saved))]
     result = read_as_of("0.7.0", findings=to_json(findings))
     assert [finding_text(finding) for finding in result.findings] == [shown, shown]
+
+
+def test_a_series_without_a_scenario_is_refused(tmp_path):
+    saved = json.loads((STORED / "results-1" / "small-read-10u_users.json").read_text())
+    path = tmp_path / "small-read-10u_users.json"
+    path.write_text(json.dumps(saved | {"scenarios": []}))
+    with pytest.raises(ResultsError, match="is not a series"):
+        read_series(path)
