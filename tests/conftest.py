@@ -32,6 +32,8 @@ WAITING_FOLDERS = ("program", "etcd", "consul", "vault")
 """Their tests mostly wait for whole programs and real servers."""
 WAITING_WITHIN = 2 / 3
 """Share of the other modules between which those of `WAITING_FOLDERS` are placed."""
+LONGEST_MODULE = "test_stop_in_every_phase.py"
+"""One worker needs minutes for it. In its usual place, it would still run when the others have finished."""
 
 # A user's Python keeps the bytecode of what it has imported. Where a variable forbids that, as in many containers, each
 # of the thousand processes here would compile the whole program anew, which takes half as long as its start.
@@ -138,6 +140,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     modules = [list(tests) for _, tests in groupby(items, key=lambda item: item.path)]
     waiting = [tests for tests in modules if tests[0].path.parent.name in WAITING_FOLDERS]
     others = [tests for tests in modules if tests[0].path.parent.name not in WAITING_FOLDERS]
+    others.sort(key=lambda tests: tests[0].path.name != LONGEST_MODULE)
     ordered: list[pytest.Item] = []
     placed = 0
     for number, tests in enumerate(others, 1):
