@@ -11,7 +11,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.results.manifest import SCHEMA_VERSION, manifest_document
 from confman_tui.results.verdict import reason_label
 from confman_tui.storage.files.formats import from_json
-from confman_tui.storage.migrations.manifests import release_of_manifest
+from confman_tui.storage.migrations.manifests import MANIFEST_STEPS, release_of_manifest
 from confman_tui.storage.migrations.saved_counts import add_violation_count_to_finding
 from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_data import saved_verdict
@@ -34,7 +34,14 @@ def saved(output_dir, schema, id="run", files=None, **fields):
 
 @pytest.mark.parametrize(
     ("version", "schema", "release"),
-    [("0.2.0", 2, (0, 2)), ("0.1.0", 9, (0, 1)), ("0.12.0", 7, (0, 9)), (None, 6, (0, 8)), (None, None, (0, 1))],
+    [
+        ("0.2.0", 2, (0, 2)),
+        ("0.1.0", 9, (0, 1)),
+        ("0.12.0", 7, (0, 9)),
+        (None, 6, (0, 8)),
+        (None, None, (0, 1)),
+        ("9.0.0", 99, max(MANIFEST_STEPS)),
+    ],
 )
 def test_the_release_is_the_older_of_the_two_that_a_manifest_names(version, schema, release):
     assert release_of_manifest({"versions": {"confman-tui": version}, "schema_version": schema}) == release
@@ -65,6 +72,12 @@ def test_the_verdict_of_a_run_that_measured_nothing_is_derived_from_its_result(t
     assert (read_manifest(folder).metrics.state, read_manifest_with_verdict(folder).metrics.state) == ("", "passed")
 
 
+@pytest.mark.parametrize(("stopped_early", "requests"), [(True, 5), (False, 0)])
+def test_any_other_failed_run_stays_failed(tmp_path, stopped_early, requests):
+    folder = saved(tmp_path, 2, stopped_early=stopped_early, figures={**FAILED_LOAD, "requests": requests})
+    assert read_manifest(folder).metrics.state == "failed"
+
+
 @pytest.mark.parametrize(
     ("schema", "has_samples", "state"), [(4, True, "passed"), (4, False, "failed"), (5, True, "failed")]
 )
@@ -79,6 +92,26 @@ def test_a_watch_that_saved_only_words_has_its_verdict(tmp_path):
     figures = {"state": "failed", "exit_code": 7, "reasons": ["threshold broken"]}
     verdict = saved_verdict(read_manifest(saved(tmp_path, 3, kind="watch", figures=figures)))
     assert (str(verdict), verdict.exit_code) == ("failed: threshold failed", 7)
+
+
+def test_a_watch_keeps_its_own_reasons_and_no_other_run_gets_any(tmp_path):
+    figures = {"state": "failed", "exit_code": 3, "reasons": ["unhealthy"]}
+    own = [{"code": 3, "text": "no leader for 9 s", "word": "unhealthy"}]
+    (reason,) = read_manifest(saved(tmp_path, 4, kind="watch", figures=figures, watch_reasons=own)).watch_reasons
+    assert reason.text == "no leader for 9 s"
+    assert read_manifest(saved(tmp_path, 4, figures=figures)).watch_reasons == ()
+
+
+def test_every_reason_gets_its_count(tmp_path):
+    figures = {"state": "failed", "verdict": "3 writes lost", "reasons": ["3 writes lost", "2 writes different"]}
+    assert read_manifest(saved(tmp_path, 10, figures=figures)).metrics.label("2 writes different") == "2 keys differ"
+
+
+def test_a_lower_bound_that_was_saved_is_not_added_again(tmp_path):
+    files = {"small-write-10u_capacity.json": {"capacity": {"at_least": True}}}
+    figures = {"rps": 200, "lower_bounds": ["rps"]}
+    folder = saved(tmp_path, 10, files=files, kind="series", objective="p99 < 2 s", figures=figures)
+    assert read_manifest(folder).metrics.lower_bounds == ("rps",)
 
 
 @pytest.mark.parametrize(("capacity", "bounds"), [({"at_least": True}, ("rps",)), ({"at_least": False}, ()), (5, ())])
@@ -173,6 +206,7 @@ def after_warmup(ok_from_warmup, ok_after_window=0, **fields):
         pytest.param(7, timed(10, slowest_s=1, warmup_s=1, users=50), "rps p99_us", id="warm-up of many users"),
         pytest.param(7, timed(10, slowest_s=1, warmup_s=1, users=1), "p99_us", id="warm-up of one user"),
         pytest.param(8, {"final_wait_s": 1.6, "users": 80}, "rps", id="queue"),
+        pytest.param(8, {"final_wait_s": 1.6, "users": 80, "kind": "drill"}, "", id="a drill's speed"),
         pytest.param(8, {"final_wait_s": 1.6}, "", id="too few users for a queue"),
         pytest.param(8, {"final_wait_s": 1.6, "rate": 100}, "rps", id="open loop's queue"),
         pytest.param(8, {"final_wait_s": 0.01, "rate": 100, "warmup_s": 1}, "", id="no queue"),
@@ -181,6 +215,7 @@ def after_warmup(ok_from_warmup, ok_after_window=0, **fields):
         pytest.param(9, {"count": 1000, "rate": 200}, "rps", id="count with a wait"),
         pytest.param(9, {"count": 1000, "rate": 100}, "", id="count on time"),
         pytest.param(9, after_warmup(50, count=1000), "rps", id="count after a warm-up"),
+        pytest.param(9, after_warmup(50, count=1000, rate=100), "", id="count on time after a warm-up"),
         pytest.param(9, after_warmup(5, count=1000), "", id="count after a small warm-up"),
         pytest.param(9, after_warmup(50, count=2000), "", id="count not reached"),
         pytest.param(9, after_warmup(50, workload="locustfile a.py"), "rps", id="locustfile cut off"),

@@ -48,6 +48,13 @@ def test_the_replay_has_the_same_parts(event_log):
     assert closed.window.parts == PARTS
 
 
+def test_parts_that_were_saved_stay(event_log):
+    divided = Outage(100.0, 66.0, 0.1, reason=NO_LEADER, parts=(DowntimePart(DowntimeKind.NO_LEADER, 66.0),))
+    result = result_samples.result(outages=(divided, *RESULT.outages))
+    outages = Completion(event_log.parent).in_result(result).outages
+    assert [outage.parts for outage in outages] == [divided.parts, PARTS]
+
+
 def test_without_events_no_parts_are_claimed(tmp_path):
     (outage,) = Completion(tmp_path).in_result(RESULT).outages
     assert outage.parts == ()

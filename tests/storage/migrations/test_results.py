@@ -1,6 +1,7 @@
 """The steps for results and drills, on today's documents from which the later additions are taken out."""
 
 import json
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -18,6 +19,8 @@ from confman_tui.storage.files.drill_files import drill_from
 from confman_tui.storage.files.scenario_json import result_from, saved_scenario_document, scenario_document
 from confman_tui.storage.migrations.results import upgraded_drill, upgraded_summary
 from confman_tui.storage.runs.result_files import read_series
+from confman_tui.storage.runs.run_data import load_run_data
+from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
 
@@ -85,6 +88,31 @@ def test_the_role_that_was_read_follows_from_the_last_leader(leader, role):
     by_node = [{"node": result_samples.NODES[0], **counts}]
     cluster = {"leader": result_samples.NODES[leader]}
     assert read_as_of("0.9.0", "read_role", elections=[], by_node=by_node, cluster=cluster).read_role == role
+
+
+def test_no_role_is_inferred_across_an_election_or_a_load_balancer():
+    counts = {"reads": 5, "writes": 0, "reads_failed": 0, "writes_failed": 0, "p50_us": 1, "p99_us": 1}
+    read = {"by_node": [{"node": result_samples.NODES[0], **counts}], "cluster": {"leader": result_samples.NODES[0]}}
+    assert read_as_of("0.9.0", "read_role", **read).read_role is None
+    by_member = [{"member": "n1", **counts}]
+    assert read_as_of("0.9.0", "read_role", elections=[], by_member=by_member, **read).read_role is None
+
+
+@pytest.mark.parametrize(
+    ("downtime_s", "rolling_restart", "own"),
+    [(2.0, None, None), (3.5, None, (3.5, 0.1)), (2.0, {"members": 3}, (2.0, 0.1)), (None, {"members": 3}, None)],
+)
+def test_a_round_has_its_own_downtime_unless_it_is_its_elections(downtime_s, rolling_restart, own):
+    election = {"fault": None, "without_writes_s": 2.0}
+    row = {"fault": None, "election": election, "without_writes_s": downtime_s, "uncertainty_s": 0.1}
+    drill = upgraded_drill({"version": "0.9.0", "rounds": [row], "rolling_restart": rolling_restart})
+    assert drill["rounds"][0]["own_downtime"] == own
+
+
+def test_a_result_without_events_keeps_the_outages_of_its_elections(tmp_path):
+    store = RunStore(shutil.copytree(STORED / "results-1", tmp_path / "results"))
+    outages = load_run_data(store.find("drill")).result.outages
+    assert [outage.seconds for outage in outages] == [2.351415, 1.379443]
 
 
 @pytest.mark.parametrize("is_power_cut", [True, False])
