@@ -1,7 +1,5 @@
 """The keywords of the API's calls, so that a type checker finds a misspelling. Each is a flag, with ``_`` for ``-``."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
@@ -161,8 +159,8 @@ class ClusterKeywords(StatusKeywords, RunKeywords, DrillKeywords, CapacityKeywor
     context: FlagValue
 
 
-class ExperimentKeywords(TypedDict, total=False):
-    """The keywords of `ab`."""
+class _RunnerKeywords(TypedDict, total=False):
+    """Keywords of the commands that start their own clusters."""
 
     api_key: FlagValue
     system: FlagValue
@@ -170,6 +168,30 @@ class ExperimentKeywords(TypedDict, total=False):
     consistency: FlagValue
     wait: FlagValue
     request_timeout: FlagValue
+    check_reads: FlagValue
+    output_dir: FlagValue
+    label: FlagValue
+    report: FlagValue
+    listen: FlagValue
+    json: bool | None
+    headless: bool | None
+    theme: FlagValue
+    demo: bool | None
+    launch_env: FlagValue
+    etcd: FlagValue
+    demo_nodes: FlagValue
+    demo_election_timeout: FlagValue
+    demo_heartbeat: FlagValue
+    demo_rtt: FlagValue
+    demo_fsync: bool | None
+    lose_unsynced: bool | None
+    config: FlagValue
+    context: FlagValue
+
+
+class ExperimentKeywords(_RunnerKeywords, total=False):
+    """The keywords of `ab`."""
+
     poll: FlagValue
     probe: FlagValue
     no_metrics: bool | None
@@ -195,68 +217,24 @@ class ExperimentKeywords(TypedDict, total=False):
     strict: bool | None
     verify: FlagValue
     late: FlagValue
-    check_reads: FlagValue
     check_values: FlagValue
     workers: FlagValue
-    output_dir: FlagValue
-    label: FlagValue
-    report: FlagValue
-    listen: FlagValue
     fail_on: FlagValue
-    json: bool | None
-    headless: bool | None
-    theme: FlagValue
-    demo: bool | None
-    launch_env: FlagValue
-    etcd: FlagValue
-    demo_nodes: FlagValue
-    demo_election_timeout: FlagValue
-    demo_heartbeat: FlagValue
-    demo_rtt: FlagValue
-    demo_fsync: bool | None
-    lose_unsynced: bool | None
     fault: FlagValue
     max_unavailable: FlagValue
     yes: bool | None
-    config: FlagValue
-    context: FlagValue
 
 
-class HuntKeywords(TypedDict, total=False):
+class HuntKeywords(_RunnerKeywords, total=False):
     """The keywords of `hunt`. ``for_`` is ``--for``."""
 
-    api_key: FlagValue
-    system: FlagValue
     system_option: FlagValue
-    protocol: FlagValue
-    consistency: FlagValue
-    wait: FlagValue
-    request_timeout: FlagValue
     poll_timeout: FlagValue
     pattern: FlagValue
     skip: FlagValue
     keep_going: bool | None
     shrink_for: FlagValue
-    check_reads: FlagValue
-    output_dir: FlagValue
-    label: FlagValue
-    report: FlagValue
-    listen: FlagValue
     verbose: bool | None
-    json: bool | None
-    headless: bool | None
-    theme: FlagValue
-    demo: bool | None
     launch: FlagValue
-    launch_env: FlagValue
-    etcd: FlagValue
-    demo_nodes: FlagValue
-    demo_election_timeout: FlagValue
-    demo_heartbeat: FlagValue
-    demo_rtt: FlagValue
-    demo_fsync: bool | None
-    lose_unsynced: bool | None
     seed: FlagValue
     for_: FlagValue
-    config: FlagValue
-    context: FlagValue

@@ -1,7 +1,5 @@
 """Words an election in a line or two, for the event log, the verdict line and the details of a run."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election
@@ -55,8 +53,8 @@ def why_text(election: Election, names: NodeNames) -> str:
     return clean(explanation_text(election, names) or evidence)
 
 
-def election_summary_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
+def election_summary_text(election: Election, names: NodeNames) -> str:
     cause = cause_label(election, names)
     opening = "" if election.stalled or election.is_loss_presumed else "election after "
-    head = f"{opening}{cause} {outcome_text(election, names, ongoing=ongoing)}"
+    head = f"{opening}{cause} {outcome_text(election, names)}"
     return clean(": ".join(filter(None, (head, cost_text(election)))))
